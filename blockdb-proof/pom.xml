@@ -51,6 +51,7 @@
               <skip>false</skip>
               <includes>
                 <include>io/blockdb/proof/Vectors.class</include>
+                <include>io/blockdb/proof/Vectors$*</include>
                 <include>vectors/*</include>
               </includes>
             </configuration>

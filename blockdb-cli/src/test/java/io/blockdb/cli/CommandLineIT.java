@@ -159,7 +159,7 @@ final class CommandLineIT {
         for (String log : List.of("data.version", "data.help")) {
             assertTrue(
                     Files.readAllLines(temp.resolve(log)).stream()
-                            .noneMatch(line -> line.contains(" io.blockdb.db.open.Opener")
+                            .noneMatch(line -> line.contains(" io.blockdb.db.open.DatabaseOpener")
                                     || line.contains(" io.blockdb.cli.entries.PutCommand ")),
                     log);
         }
@@ -236,9 +236,9 @@ final class CommandLineIT {
                 " org.jline.",
                 " io.blockdb.cli.output.JsonRows",
                 " io.blockdb.cli.entries.ScanCommand",
-                " io.blockdb.cli.frame.RemoteSource",
+                " io.blockdb.cli.frame.RemoteDatabaseProvider",
                 " io.blockdb.cli.remote.",
-                " java.net.HttpURLConnection",
+                " io.blockdb.client.wire.HttpSocket",
                 " java.util.Formatter ",
                 " java.lang.runtime.ObjectMethods ")) {
             assertEquals(

@@ -1,5 +1,7 @@
 package io.blockdb.client;
 
+import io.blockdb.client.wire.HttpSocket;
+import io.blockdb.client.wire.SocketPool;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
@@ -174,7 +176,11 @@ public final class BlockDbClientBuilder {
         }
         HttpTransport transport = new HttpTransport(http.build(), tokens, timeout, patience, answerLengthMax, timing);
         SocketPool socketPool = SocketPool.canReach(urls)
-                ? new SocketPool(transport.http().sslContext(), connectTimeout, answerLengthMax)
+                ? new SocketPool(new HttpSocket.Options(
+                        transport.http().sslContext().getSocketFactory(),
+                        connectTimeout,
+                        answerLengthMax,
+                        HttpTransport.USER_AGENT))
                 : null;
         return new BlockDbClient(new OperationRunner(urls, transport, socketPool), keys, store);
     }

@@ -2,6 +2,8 @@ package io.blockdb.client;
 
 import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.ApiResponse;
+import io.blockdb.client.wire.HttpSocket;
+import io.blockdb.client.wire.SocketPool;
 import io.blockdb.client.wire.Transport;
 import java.io.IOException;
 import java.net.URI;

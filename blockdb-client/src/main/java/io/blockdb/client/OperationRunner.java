@@ -6,6 +6,7 @@ import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.CancellableOperation;
+import io.blockdb.client.wire.SocketPool;
 import io.blockdb.service.Task;
 import java.net.URI;
 import java.time.Duration;

@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpsServer;
 import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.HttpSocket;
+import io.blockdb.client.wire.SocketPool;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -121,7 +123,7 @@ class SocketPoolTest {
     @Test
     void anIdleConnectionIsClosed() throws Exception {
         SocketPool socketPool =
-                new SocketPool(SSLContext.getDefault(), Duration.ofMinutes(1), 100, Duration.ofMillis(50));
+                new SocketPool(new HttpSocket.Options(null, Duration.ofMinutes(1), 100, "test"), Duration.ofMillis(50));
         URI address = URI.create(url());
         HttpSocket socket = socketPool.open(address).get();
         try (Socket connection = accept()) {

@@ -4,7 +4,7 @@ import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.cli.remote.ClientCredentials;
 import io.blockdb.cli.remote.RemoteDatabase;
-import io.blockdb.cli.remote.UrlTransport;
+import io.blockdb.cli.remote.SocketTransport;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.net.URI;
@@ -118,14 +118,14 @@ public final class ServerSettings {
         Streams streams = session.streams();
         String seconds = Setting.of(streams, "timeout", timeout, "").value();
         int millis = seconds.isEmpty() ? 0 : milliseconds(seconds);
-        List<URI> servers = UrlTransport.parse(address);
+        List<URI> servers = SocketTransport.parse(address);
         SSLSocketFactory sockets = ClientCredentials.sockets(
                 servers,
                 path(streams, "tls-ca", authority),
                 path(streams, "tls-cert", certificate),
                 path(streams, "tls-key", key));
         ClientCredentials credentials = new ClientCredentials(token, sockets);
-        return new RemoteDatabase(new UrlTransport(
+        return new RemoteDatabase(new SocketTransport(
                 servers, credentials, millis, "blockdb-cli/" + Version.number(), session.cancellation()::pause));
     }
 

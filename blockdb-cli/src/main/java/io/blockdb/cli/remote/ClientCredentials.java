@@ -73,7 +73,7 @@ public record ClientCredentials(
         if ((certificate == null) != (key == null)) {
             throw new IllegalArgumentException("--tls-cert and --tls-key must be given together");
         }
-        if ((authority == null && key == null) || servers.stream().noneMatch(UrlTransport::isSecure)) {
+        if ((authority == null && key == null) || servers.stream().noneMatch(SocketTransport::isSecure)) {
             return null;
         }
         try {

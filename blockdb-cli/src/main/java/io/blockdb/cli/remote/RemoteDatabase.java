@@ -60,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class RemoteDatabase implements Database, Proofs, Maintenance {
-    private final UrlTransport transport;
+    private final SocketTransport transport;
     private final ApiConnection connection;
     private final ProofCalls proofs;
     private final RemoteStore store;
@@ -68,11 +68,11 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     private @Nullable Boolean sharded;
 
     /** Creates the database of some servers. Nothing is sent yet. */
-    public RemoteDatabase(UrlTransport transport) {
+    public RemoteDatabase(SocketTransport transport) {
         this(transport, new ApiConnection(transport.servers(), transport), ProofCalls.USUAL);
     }
 
-    private RemoteDatabase(UrlTransport transport, ApiConnection connection, ProofCalls proofs) {
+    private RemoteDatabase(SocketTransport transport, ApiConnection connection, ProofCalls proofs) {
         this.transport = transport;
         this.connection = connection;
         this.proofs = proofs;
@@ -115,7 +115,7 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
 
     /** Whether the connections to all servers use TLS. */
     public boolean isSecure() {
-        return transport.servers().stream().allMatch(UrlTransport::isSecure);
+        return transport.servers().stream().allMatch(SocketTransport::isSecure);
     }
 
     /** The fields of a report such as {@code /cluster/status}, whether the server is healthy or not. */
@@ -124,7 +124,7 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     }
 
     /** Watches entries as they are written. The function makes the request that goes on after an event. */
-    public RemoteWatch watch(Function<@Nullable String, ApiRequest> request, UrlTransport.Sleeper pause) {
+    public RemoteWatch watch(Function<@Nullable String, ApiRequest> request, SocketTransport.Sleeper pause) {
         return new RemoteWatch(transport, connection, request, pause);
     }
 

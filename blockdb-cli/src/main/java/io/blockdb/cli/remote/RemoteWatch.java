@@ -6,16 +6,13 @@ import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.EventParser;
+import io.blockdb.client.wire.HttpSocket;
 import io.blockdb.client.wire.ServerEvent;
 import io.blockdb.service.ErrorCode;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -37,22 +34,21 @@ public final class RemoteWatch implements Closeable {
     private static final long LOOK_MILLIS = 50;
     private static final int AHEAD = 64;
     private static final int EVENT_LENGTH_MAX = 64 << 20;
-    private static final int PIECE_LENGTH = 16 << 10;
 
-    private final UrlTransport transport;
+    private final SocketTransport transport;
     private final ApiConnection connection;
     private final Function<@Nullable String, ApiRequest> request;
-    private final UrlTransport.Sleeper pause;
+    private final SocketTransport.Sleeper pause;
     private @Nullable Stream stream;
     private @Nullable String lastId;
     private boolean reached;
     private long wait = FIRST_PAUSE_NANOS;
 
     RemoteWatch(
-            UrlTransport transport,
+            SocketTransport transport,
             ApiConnection connection,
             Function<@Nullable String, ApiRequest> request,
-            UrlTransport.Sleeper pause) {
+            SocketTransport.Sleeper pause) {
         this.connection = connection;
         this.transport = transport;
         this.request = request;
@@ -61,50 +57,32 @@ public final class RemoteWatch implements Closeable {
 
     /** One connection, and the thread that reads it. */
     private static final class Stream implements Runnable {
-        private final HttpURLConnection http;
+        private final HttpSocket socket;
         private final ArrayBlockingQueue<Object> came = new ArrayBlockingQueue<>(AHEAD);
-        private volatile boolean closed;
+        private final Thread thread = new Thread(this, "watch");
 
-        Stream(HttpURLConnection http) {
-            this.http = http;
-            Thread thread = new Thread(this, "watch");
+        Stream(HttpSocket socket) {
+            this.socket = socket;
             thread.setDaemon(true);
             thread.start();
         }
 
         @Override
         public void run() {
+            EventParser parser = new EventParser(EVENT_LENGTH_MAX, this::deliver);
             try {
-                Object last;
-                try {
-                    read(http.getInputStream());
-                    last = new IOException("the server ended the answer");
-                } catch (IOException e) {
-                    last = e;
-                }
-                http.disconnect();
-                came.put(last);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt(); // This does not happen; if it did, nobody would wait for more.
+                socket.readStream((bytes, offset, length) -> parser.accept(ByteBuffer.wrap(bytes, offset, length)));
+                deliver(new IOException("the server ended the answer"));
+            } catch (IOException e) {
+                deliver(e);
             }
         }
 
-        private void read(InputStream in) throws IOException, InterruptedException {
-            List<ServerEvent> events = new ArrayList<>();
-            EventParser parser = new EventParser(EVENT_LENGTH_MAX, events::add);
-            byte[] piece = new byte[PIECE_LENGTH];
-            for (int length; (length = in.read(piece)) >= 0; ) {
-                parser.accept(ByteBuffer.wrap(piece, 0, length));
-                for (ServerEvent event : events) {
-                    if (closed) {
-                        return;
-                    }
-                    came.put(event);
-                }
-                events.clear();
-                if (closed) {
-                    return;
-                }
+        private void deliver(Object eventOrFailure) {
+            try {
+                came.put(eventOrFailure);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // The stream was closed, so the next read fails.
             }
         }
 
@@ -119,13 +97,9 @@ public final class RemoteWatch implements Closeable {
             }
         }
 
-        /**
-         * Makes the thread end and disconnect, at the latest at the server's next heartbeat. The caller cannot
-         * disconnect, because the JDK holds a lock while it reads.
-         */
         void close() {
-            closed = true;
-            came.clear();
+            socket.close();
+            thread.interrupt();
         }
     }
 
@@ -175,7 +149,7 @@ public final class RemoteWatch implements Closeable {
             connection.avoid(server);
             long asked = e.retryAfter() == null ? 0 : e.retryAfter().toSeconds();
             pause.nanos(
-                    Math.max(wait, TimeUnit.SECONDS.toNanos(Math.min(UrlTransport.RETRY_AFTER_SECONDS_MAX, asked))));
+                    Math.max(wait, TimeUnit.SECONDS.toNanos(Math.min(SocketTransport.RETRY_AFTER_SECONDS_MAX, asked))));
             wait = Math.min(2 * wait, LONGEST_PAUSE_NANOS);
         }
     }

@@ -7,7 +7,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.ClientCredentials;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.cli.remote.RemoteStore;
-import io.blockdb.cli.remote.UrlTransport;
+import io.blockdb.cli.remote.SocketTransport;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
@@ -50,9 +50,9 @@ class RemoteStoreTest extends StoreContract {
         store = (RemoteStore) new RemoteDatabase(transportTo(server)).store();
     }
 
-    static UrlTransport transportTo(Server server) {
+    static SocketTransport transportTo(Server server) {
         List<URI> servers = List.of(URI.create("http://127.0.0.1:" + server.port()));
-        return new UrlTransport(servers, new ClientCredentials(null, null), 0, "test", LockSupport::parkNanos);
+        return new SocketTransport(servers, new ClientCredentials(null, null), 0, "test", LockSupport::parkNanos);
     }
 
     @AfterAll

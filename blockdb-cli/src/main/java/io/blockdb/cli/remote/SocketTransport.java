@@ -5,43 +5,37 @@ import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.ApiResponse;
 import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.HttpSocket;
+import io.blockdb.client.wire.SocketPool;
 import io.blockdb.client.wire.Transport;
 import java.io.IOException;
-import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.net.ConnectException;
-import java.net.HttpURLConnection;
-import java.net.NoRouteToHostException;
-import java.net.Proxy;
-import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.URL;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
-import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries requests with {@link HttpURLConnection}, because {@code java.net.http} takes half a second to load. It waits
- * in the thread that calls it. The JDK keeps connections open between requests.
+ * Carries requests over the client's sockets, because {@code java.net.http} takes half a second to load. It waits in the
+ * thread that calls it. It follows no redirect, because a token is for one server, and it uses no proxy.
  *
  * <p>Threading: any thread.
  */
-public final class UrlTransport implements Transport {
-    static {
-        // The JDK would send any POST again.
-        System.setProperty("sun.net.http.retryPost", "false");
-    }
-
+public final class SocketTransport implements Transport {
     private static final int TIMEOUT_MILLIS = 30_000;
     private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
 
@@ -61,7 +55,7 @@ public final class UrlTransport implements Transport {
     private final List<URI> servers;
     private final ClientCredentials credentials;
     private final int timeoutMillis;
-    private final String agent;
+    private final SocketPool sockets;
     private final Sleeper pause;
 
     /** Whether a server has answered before. Then it is worth waiting until it comes back. */
@@ -73,12 +67,13 @@ public final class UrlTransport implements Transport {
      * @param timeoutMillis how long to wait for an answer; 0 means 30 seconds, or no limit for slow requests
      * @param agent the value of the header {@code User-Agent}
      */
-    public UrlTransport(
+    public SocketTransport(
             List<URI> servers, ClientCredentials credentials, int timeoutMillis, String agent, Sleeper pause) {
         this.servers = servers;
         this.credentials = credentials;
         this.timeoutMillis = timeoutMillis;
-        this.agent = agent;
+        this.sockets = new SocketPool(new HttpSocket.Options(
+                credentials.sockets(), Duration.ofMillis(CONNECT_TIMEOUT_MILLIS), ANSWER_LENGTH_MAX, agent));
         this.pause = pause;
     }
 
@@ -184,83 +179,74 @@ public final class UrlTransport implements Transport {
 
     @Override
     public CompletableFuture<ApiResponse> exchange(URI server, ApiRequest request, @Nullable String token) {
+        Duration own = request.timeout();
+        int usual = timeoutMillis > 0 ? timeoutMillis : request.isSlow() ? 0 : TIMEOUT_MILLIS;
+        int longest = own == null ? usual : (int) own.toMillis();
+        HttpSocket socket = sockets.take(server);
         try {
-            Duration own = request.timeout();
-            int usual = timeoutMillis > 0 ? timeoutMillis : request.isSlow() ? 0 : TIMEOUT_MILLIS;
-            int longest = own == null ? usual : (int) own.toMillis();
-            return CompletableFuture.completedFuture(answer(begin(server, request, longest)));
+            socket = socket != null ? socket : connect(server, longest);
+            socket.setReadTimeout(longest);
+            ApiResponse response = socket.exchange(request, token);
+            sockets.keep(server, socket);
+            reached = true;
+            return CompletableFuture.completedFuture(response);
         } catch (IOException e) {
+            close(socket);
             return CompletableFuture.failedFuture(explained(e, server, request));
         }
     }
 
     /**
-     * Sends a request whose answer never ends, and waits until the answer begins. The caller disconnects the result.
+     * Sends a request whose answer never ends, and waits until the answer begins. The caller closes the result.
      *
      * @param silenceMillis how long the server may be silent before reading fails
      */
-    HttpURLConnection stream(URI server, ApiRequest request, int silenceMillis) throws CallException {
+    HttpSocket stream(URI server, ApiRequest request, int silenceMillis) throws CallException {
+        HttpSocket socket = null;
         ApiResponse refusal;
         try {
-            HttpURLConnection http = begin(server, request, silenceMillis);
-            if (http.getResponseCode() == HttpURLConnection.HTTP_OK
-                    && ApiResponse.mediaType(http.getContentType()).equals(request.accept())) {
-                return http;
-            }
-            refusal = answer(http);
+            socket = connect(server, timeoutMillis);
+            socket.setReadTimeout(silenceMillis);
+            refusal = socket.beginStream(request, token());
         } catch (IOException e) {
+            close(socket);
             throw explained(e, server, request);
         }
+        if (refusal == null) {
+            return socket;
+        }
+        socket.close();
         throw new CallException(request, server, ApiProblem.of(refusal));
     }
 
-    private HttpURLConnection begin(URI server, ApiRequest request, int readTimeoutMillis) throws IOException {
-        HttpURLConnection http = (HttpURLConnection) new URL(server + request.path()).openConnection(Proxy.NO_PROXY);
-        if (credentials.sockets() != null && http instanceof HttpsURLConnection https) {
-            https.setSSLSocketFactory(credentials.sockets());
-        }
-        // HttpURLConnection lacks PATCH, so the server takes POST in its place.
-        http.setRequestMethod(request.method().equals("PATCH") ? "POST" : request.method());
-        http.setInstanceFollowRedirects(false); // the token is only for this server
-        http.setUseCaches(false);
-        int patience = request.timeout() == null ? timeoutMillis : readTimeoutMillis;
-        http.setConnectTimeout(patience > 0 ? Math.min(patience, CONNECT_TIMEOUT_MILLIS) : CONNECT_TIMEOUT_MILLIS);
-        http.setReadTimeout(readTimeoutMillis);
-        http.setRequestProperty("User-Agent", agent);
-        for (Map.Entry<String, String> header : request.headers(token()).entrySet()) {
-            http.setRequestProperty(header.getKey(), header.getValue());
-        }
-        byte[] body = request.body();
-        if (body != null) {
-            http.setDoOutput(true);
-            http.getOutputStream().write(body);
-        }
-        return http;
-    }
-
-    private ApiResponse answer(HttpURLConnection http) throws IOException {
-        int status = http.getResponseCode();
-        if (status < 0) {
-            throw new SocketException("the answer is not HTTP");
-        }
-        try (InputStream in =
-                status >= HttpURLConnection.HTTP_BAD_REQUEST ? http.getErrorStream() : http.getInputStream()) {
-            byte[] body = in == null ? new byte[0] : in.readNBytes(ANSWER_LENGTH_MAX + 1);
-            if (body.length > ANSWER_LENGTH_MAX) {
-                throw new SocketException("the answer is longer than " + (ANSWER_LENGTH_MAX >> 20) + " MB");
-            }
-            reached = true;
-            return ApiResponse.of(status, http::getHeaderField, body);
+    private static void close(@Nullable HttpSocket socket) {
+        if (socket != null) {
+            socket.close();
         }
     }
 
-    private CallException explained(IOException e, URI server, ApiRequest request) {
+    /** Opens a socket. With 0 milliseconds, only the usual limit for connecting applies. */
+    private HttpSocket connect(URI server, int millis) throws IOException {
+        CompletableFuture<HttpSocket> opening = sockets.open(server);
+        try {
+            return millis > 0 ? opening.get(millis, TimeUnit.MILLISECONDS) : opening.get();
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+        } catch (TimeoutException e) {
+            throw HttpSocket.notConnected(new SocketTimeoutException());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw HttpSocket.notConnected(new InterruptedIOException("interrupted"));
+        } finally {
+            opening.cancel(true);
+        }
+    }
+
+    private CallException explained(IOException failure, URI server, ApiRequest request) {
+        boolean neverSent = failure instanceof ConnectException;
+        Throwable e = neverSent ? Objects.requireNonNullElse(failure.getCause(), failure) : failure;
         String cause = String.valueOf(e.getMessage());
         boolean plain = e instanceof SSLException && cause.contains("nrecognized SSL message");
-        boolean neverSent = e instanceof ConnectException
-                || e instanceof NoRouteToHostException
-                || e instanceof UnknownHostException
-                || (e instanceof SocketTimeoutException && cause.startsWith("Connect"));
         String at = "the server at " + ApiConnection.hostAndPort(server);
         String unknown = request.method().equals("GET") ? "" : "; it is not known whether the request was carried out";
         String message;
@@ -268,7 +254,7 @@ public final class UrlTransport implements Transport {
             message = "cannot reach " + at + ": there is no such host; check --url";
         } else if (plain) {
             message = at + " does not use TLS: use http:// instead of https://";
-        } else if (e instanceof SSLException) {
+        } else if (e instanceof SSLException && !neverSent) {
             message = "cannot set up TLS with " + at + ": " + cause
                     + "; --tls-ca sets the trusted authority, --tls-cert and --tls-key the client certificate"
                     + " if the server requires one; http:// does not use TLS";
@@ -280,9 +266,11 @@ public final class UrlTransport implements Transport {
         } else {
             message = "the connection to " + at + " broke: " + cause + unknown;
         }
-        CallException.Kind kind = plain || e instanceof SSLHandshakeException
-                ? CallException.Kind.UNUSABLE
-                : neverSent ? CallException.Kind.NOT_SENT : CallException.Kind.UNANSWERED;
+        CallException.Kind kind = neverSent
+                ? CallException.Kind.NOT_SENT
+                : plain || e instanceof SSLHandshakeException
+                        ? CallException.Kind.UNUSABLE
+                        : CallException.Kind.UNANSWERED;
         return new CallException(kind, request, message, e);
     }
 

@@ -1,6 +1,5 @@
-package io.blockdb.client;
+package io.blockdb.client.wire;
 
-import io.blockdb.client.wire.ApiResponse;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -12,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the answers of one connection, as RFC 9112 frames them. It limits every length, so a server cannot make this
@@ -31,7 +31,9 @@ final class HttpResponseReader {
     private int position;
     private int end;
     private int lineBytesLeft;
+    private long bodyBytesLeft;
     private boolean persistent;
+    private Map<String, String> headers = Map.of();
 
     /** @param lengthMax the most bytes of a body */
     HttpResponseReader(InputStream in, int lengthMax) {
@@ -39,8 +41,23 @@ final class HttpResponseReader {
         this.lengthMax = lengthMax;
     }
 
-    /** Reads the next answer. It skips interim ones. */
+    /** Reads the next answer. */
     ApiResponse read() throws IOException {
+        return whole(readHead());
+    }
+
+    /** Reads the next answer, or only its head if it is a success of a media type. Returns null then. */
+    @Nullable
+    ApiResponse readUnlessStream(String type) throws IOException {
+        int status = readHead();
+        return status == 200
+                        && ApiResponse.mediaType(headers.get("content-type")).equals(type)
+                ? null
+                : whole(status);
+    }
+
+    /** Reads the headers of the next answer, and returns its status. It skips interim answers. */
+    private int readHead() throws IOException {
         lineBytesLeft = LINES_MAX;
         for (; ; ) {
             Matcher first = STATUS.matcher(line());
@@ -48,16 +65,24 @@ final class HttpResponseReader {
                 throw new ProtocolException("the answer does not begin with a status line of HTTP/1.1");
             }
             int status = Integer.parseInt(first.group(2));
-            Map<String, String> headers = headers();
+            headers = headers();
             if (status >= 200) {
                 persistent = first.group(1).equals("1")
                         && !headers.getOrDefault("connection", "")
                                 .toLowerCase(Locale.ROOT)
                                 .contains("close");
-                byte[] body = status == 204 || status == 304 ? new byte[0] : body(headers);
-                return ApiResponse.of(status, name -> headers.get(name.toLowerCase(Locale.ROOT)), body);
+                return status;
             }
         }
+    }
+
+    private ApiResponse whole(int status) throws IOException {
+        ByteArrayOutputStream body = new ByteArrayOutputStream(256);
+        if (status != 204 && status != 304) {
+            copyBody(body::write, lengthMax);
+        }
+        Map<String, String> head = headers;
+        return ApiResponse.of(status, name -> head.get(name.toLowerCase(Locale.ROOT)), body.toByteArray());
     }
 
     /** Whether the connection can carry another request after the last answer. */
@@ -67,22 +92,27 @@ final class HttpResponseReader {
 
     /** The headers by their names in lower case. The values of a repeated header are joined with commas. */
     private Map<String, String> headers() throws IOException {
-        Map<String, String> headers = new HashMap<>();
+        Map<String, String> found = new HashMap<>();
         for (String line = line(); !line.isEmpty(); line = line()) {
             int colon = line.indexOf(':');
             if (colon <= 0) {
                 throw new ProtocolException("a header of the answer has no name");
             }
-            headers.merge(
+            found.merge(
                     line.substring(0, colon).toLowerCase(Locale.ROOT),
                     line.substring(colon + 1).strip(),
                     (one, other) -> one.equals(other) ? one : one + ", " + other);
         }
-        return headers;
+        return found;
     }
 
-    private byte[] body(Map<String, String> headers) throws IOException {
-        ByteArrayOutputStream body = new ByteArrayOutputStream(256);
+    /** Passes on the body of the answer whose head was read last, however long it is. */
+    void copyBody(HttpSocket.BodySink body) throws IOException {
+        copyBody(body, Long.MAX_VALUE);
+    }
+
+    private void copyBody(HttpSocket.BodySink body, long bytesMax) throws IOException {
+        bodyBytesLeft = bytesMax;
         String coding = headers.get("transfer-encoding");
         String length = headers.get("content-length");
         if (coding != null) {
@@ -98,10 +128,9 @@ final class HttpResponseReader {
                 copy(end - position, body);
             }
         }
-        return body.toByteArray();
     }
 
-    private void copyChunks(ByteArrayOutputStream body) throws IOException {
+    private void copyChunks(HttpSocket.BodySink body) throws IOException {
         for (; ; ) {
             lineBytesLeft = LINES_MAX;
             long length = number(line().split(";", 2)[0].strip(), 16);
@@ -123,14 +152,15 @@ final class HttpResponseReader {
         return Long.parseLong(digits, radix);
     }
 
-    private void copy(long length, ByteArrayOutputStream body) throws IOException {
-        if (length > lengthMax - body.size()) {
+    private void copy(long length, HttpSocket.BodySink body) throws IOException {
+        if (length > bodyBytesLeft) {
             throw new IOException("the answer has more than " + lengthMax + " bytes");
         }
-        for (int left = (int) length; left > 0; ) {
+        bodyBytesLeft -= length;
+        for (long left = length; left > 0; ) {
             requireMore();
-            int piece = Math.min(left, end - position);
-            body.write(buffer, position, piece);
+            int piece = (int) Math.min(left, end - position);
+            body.accept(buffer, position, piece);
             position += piece;
             left -= piece;
         }

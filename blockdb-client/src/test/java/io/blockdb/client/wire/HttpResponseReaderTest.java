@@ -1,4 +1,4 @@
-package io.blockdb.client;
+package io.blockdb.client.wire;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.client.wire.ApiResponse;
 import io.blockdb.testing.Seed;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -1,7 +1,5 @@
-package io.blockdb.client;
+package io.blockdb.client.wire;
 
-import io.blockdb.client.wire.ApiRequest;
-import io.blockdb.client.wire.ApiResponse;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.ConnectException;
@@ -14,10 +12,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,20 +23,38 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time. Any thread may {@link #close} it.
  */
-final class HttpSocket {
+public final class HttpSocket {
     /** The JDK copies each write into a buffer outside the heap, and keeps that buffer for the thread. */
     private static final int WRITE_MAX = 64 << 10;
 
+    /**
+     * How sockets are opened and used.
+     *
+     * @param tls null for the JVM's default, which is then loaded only for a server with TLS
+     * @param answerLengthMax the most bytes of a body that is not streamed
+     * @param agent the value of the header {@code User-Agent}
+     */
+    public record Options(@Nullable SSLSocketFactory tls, Duration connectTimeout, int answerLengthMax, String agent) {}
+
+    /** Receives the body of an answer as it arrives. The array is used again for the next piece. */
+    public interface BodySink {
+        void accept(byte[] bytes, int offset, int length) throws IOException;
+    }
+
     private final URI server;
+    private final String agent;
+    private final Socket socket;
     private final SocketChannel channel;
     private final OutputStream out;
     private final HttpResponseReader answers;
 
-    private HttpSocket(URI server, SocketChannel channel, Socket socket, int answerLengthMax) throws IOException {
+    private HttpSocket(URI server, SocketChannel channel, Socket socket, Options options) throws IOException {
+        this.agent = options.agent();
+        this.socket = socket;
         this.server = URI.create(server.toASCIIString());
         this.channel = channel;
         this.out = socket.getOutputStream();
-        this.answers = new HttpResponseReader(socket.getInputStream(), answerLengthMax);
+        this.answers = new HttpResponseReader(socket.getInputStream(), options.answerLengthMax());
     }
 
     /**
@@ -47,19 +63,19 @@ final class HttpSocket {
      * @throws SSLException if the server's TLS is not accepted
      * @throws ConnectException for any other failure
      */
-    static HttpSocket connect(SocketChannel channel, URI server, SSLContext tls, Duration timeout, int answerLengthMax)
-            throws IOException {
+    static HttpSocket connect(SocketChannel channel, URI server, Options options) throws IOException {
         boolean secure = "https".equalsIgnoreCase(server.getScheme());
         int port = server.getPort() >= 0 ? server.getPort() : secure ? 443 : 80;
-        int millis = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis()));
+        int millis = (int)
+                Math.max(1, Math.min(Integer.MAX_VALUE, options.connectTimeout().toMillis()));
         Socket socket = channel.socket();
         try {
             socket.setTcpNoDelay(true);
             socket.connect(new InetSocketAddress(server.getHost(), port), millis);
             if (secure) {
-                socket = secured(socket, server.getHost(), tls, millis);
+                socket = secured(socket, server.getHost(), options.tls(), millis);
             }
-            return new HttpSocket(server, channel, socket, answerLengthMax);
+            return new HttpSocket(server, channel, socket, options);
         } catch (ConnectException | SSLException e) {
             throw e;
         } catch (IOException e) {
@@ -68,15 +84,17 @@ final class HttpSocket {
     }
 
     /** The failure that tells that nothing was sent. */
-    static ConnectException notConnected(IOException cause) {
+    public static ConnectException notConnected(IOException cause) {
         ConnectException failure = new ConnectException(cause.toString());
         failure.initCause(cause);
         return failure;
     }
 
-    private static Socket secured(Socket plain, String host, SSLContext tls, int millis) throws IOException {
+    private static Socket secured(Socket plain, String host, @Nullable SSLSocketFactory tls, int millis)
+            throws IOException {
         String name = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
-        SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket(plain, name, plain.getPort(), true);
+        SSLSocketFactory factory = tls != null ? tls : (SSLSocketFactory) SSLSocketFactory.getDefault();
+        SSLSocket socket = (SSLSocket) factory.createSocket(plain, name, plain.getPort(), true);
         SSLParameters parameters = socket.getSSLParameters();
         // Without this, any trusted certificate would do, whatever host it names.
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
@@ -88,7 +106,7 @@ final class HttpSocket {
     }
 
     /** Sends a request and reads its answer. */
-    ApiResponse exchange(ApiRequest request, @Nullable String token) throws IOException {
+    public ApiResponse exchange(ApiRequest request, @Nullable String token) throws IOException {
         try {
             write(request, token);
         } catch (IOException unsent) {
@@ -103,6 +121,27 @@ final class HttpSocket {
             }
         }
         return answers.read();
+    }
+
+    /**
+     * Sends a request whose answer may never end, and waits until the answer begins.
+     *
+     * @return the whole answer if it is not the stream that the request accepts. Otherwise null, and {@link #readStream}
+     *     reads the body
+     */
+    public @Nullable ApiResponse beginStream(ApiRequest request, @Nullable String token) throws IOException {
+        write(request, token);
+        return answers.readUnlessStream(request.accept());
+    }
+
+    /** Reads the body after {@link #beginStream}, until it ends. */
+    public void readStream(BodySink sink) throws IOException {
+        answers.copyBody(sink);
+    }
+
+    /** Makes a read fail after a silence of the server. With 0 it waits for ever. */
+    public void setReadTimeout(int millis) throws IOException {
+        socket.setSoTimeout(millis);
     }
 
     private void write(ApiRequest request, @Nullable String token) throws IOException {
@@ -127,7 +166,7 @@ final class HttpSocket {
         if (server.getPort() >= 0) {
             head.append(':').append(server.getPort());
         }
-        head.append("\r\nUser-Agent: ").append(HttpTransport.USER_AGENT);
+        head.append("\r\nUser-Agent: ").append(agent);
         if (bodyLength > 0 || !request.method().equals("GET")) {
             head.append("\r\nContent-Length: ").append(bodyLength);
         }
@@ -167,7 +206,7 @@ final class HttpSocket {
     }
 
     /** Ends a read or write of another thread at once. */
-    void close() {
+    public void close() {
         close(channel);
     }
 

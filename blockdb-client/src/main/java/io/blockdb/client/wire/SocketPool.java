@@ -1,4 +1,4 @@
-package io.blockdb.client;
+package io.blockdb.client.wire;
 
 import java.io.IOException;
 import java.net.Proxy;
@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,13 +21,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-final class SocketPool {
+public final class SocketPool {
     /** Shorter than the time after which servers and proxies usually drop an idle connection. */
     private static final Duration IDLE_MAX = Duration.ofSeconds(20);
 
-    private final SSLContext tls;
-    private final Duration connectTimeout;
-    private final int answerLengthMax;
+    private final HttpSocket.Options options;
     private final long idleNanos;
 
     // ---- Guarded by this.
@@ -41,19 +38,17 @@ final class SocketPool {
 
     private record IdleSocket(HttpSocket socket, long since) {}
 
-    SocketPool(SSLContext tls, Duration connectTimeout, int answerLengthMax) {
-        this(tls, connectTimeout, answerLengthMax, IDLE_MAX);
+    public SocketPool(HttpSocket.Options options) {
+        this(options, IDLE_MAX);
     }
 
-    SocketPool(SSLContext tls, Duration connectTimeout, int answerLengthMax, Duration idleMax) {
-        this.tls = tls;
-        this.connectTimeout = connectTimeout;
-        this.answerLengthMax = answerLengthMax;
+    public SocketPool(HttpSocket.Options options, Duration idleMax) {
+        this.options = options;
         this.idleNanos = idleMax.toNanos();
     }
 
     /** Whether the JVM's settings name no proxy for any of the servers. Only {@code java.net.http} can use a proxy. */
-    static boolean canReach(List<URI> servers) {
+    public static boolean canReach(List<URI> servers) {
         ProxySelector proxies = ProxySelector.getDefault();
         return proxies == null
                 || servers.stream()
@@ -63,7 +58,7 @@ final class SocketPool {
 
     /** An idle socket that is still open, or null. */
     @Nullable
-    HttpSocket take(URI server) {
+    public HttpSocket take(URI server) {
         for (IdleSocket next; (next = newest(server)) != null; next.socket().close()) {
             if (System.nanoTime() - next.since() < idleNanos && next.socket().isQuiet()) {
                 return next.socket();
@@ -80,7 +75,7 @@ final class SocketPool {
     /**
      * Connects in a new thread, because nothing can end the lookup of a name. Cancelling the future closes the socket.
      */
-    CompletableFuture<HttpSocket> open(URI server) {
+    public CompletableFuture<HttpSocket> open(URI server) {
         SocketChannel channel;
         try {
             channel = SocketChannel.open();
@@ -96,7 +91,7 @@ final class SocketPool {
         Thread thread = new Thread(
                 () -> {
                     try {
-                        opened.complete(HttpSocket.connect(channel, server, tls, connectTimeout, answerLengthMax));
+                        opened.complete(HttpSocket.connect(channel, server, options));
                     } catch (IOException | RuntimeException e) {
                         opened.completeExceptionally(e);
                     }
@@ -108,7 +103,7 @@ final class SocketPool {
     }
 
     /** Keeps a socket for the next call, or closes it. */
-    synchronized void keep(URI server, HttpSocket socket) {
+    public synchronized void keep(URI server, HttpSocket socket) {
         if (closed || !socket.isReusable()) {
             socket.close();
             return;
@@ -139,7 +134,7 @@ final class SocketPool {
     }
 
     /** Closes the idle sockets now, and the others when they come back. */
-    synchronized void close() {
+    public synchronized void close() {
         closed = true;
         sweep();
     }

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 class ApiTest {
     @Test
     void offersWhatTheListsSay() throws Exception {
-        ApiCheck.check(List.of("io.blockdb.access", "io.blockdb.base", "io.blockdb.proof"));
+        ApiCheck.check(
+                List.of("io.blockdb.access", "io.blockdb.base", "io.blockdb.proof", "io.blockdb.proof.evidence"));
     }
 }

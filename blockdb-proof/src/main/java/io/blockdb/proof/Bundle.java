@@ -46,17 +46,31 @@ public record Bundle(List<Part> parts) {
          * @param block leaf data of all entries of its block
          */
         public static Part of(Receipt outcome, List<byte[]> block) throws MalformedException {
+            return of(outcome, block, BundleVerifier.isPlainCommit(outcome));
+        }
+
+        /**
+         * Builds a part that shows a batch and nothing of the one before it.
+         *
+         * @param last a valid receipt of the entry that follows its writes
+         * @param block leaf data of all entries of its block
+         */
+        public static Part ofBatch(Receipt last, List<byte[]> block) throws MalformedException {
+            return of(last, block, false);
+        }
+
+        private static Part of(Receipt outcome, List<byte[]> block, boolean withPrevious) throws MalformedException {
             int end = (int) outcome.entryIndex();
             int first = end;
             while (first > 0 && leaf(block.get(first - 1)).joined()) {
                 first--;
             }
-            int from = first > 0 && BundleVerifier.isPlainCommit(outcome) ? first - 1 : first;
+            int from = first > 0 && withPrevious ? first - 1 : first;
             RangeProof proof = RangeProof.build(i -> MerkleTree.leafHash(block.get(i)), from, end + 1, block.size());
             return new Part(outcome, from < first ? block.get(from) : null, block.subList(first, end), proof.path());
         }
 
-        private static Part read(JsonReader reader) throws MalformedException {
+        static Part read(JsonReader reader) throws MalformedException {
             Receipt outcome = Receipt.read(reader.field('{', "outcome"));
             String previous = reader.field(',', "previous").stringOrNull();
             List<byte[]> entries = new ArrayList<>();
@@ -69,8 +83,9 @@ public record Bundle(List<Part> parts) {
                     outcome, previous == null ? null : CanonicalBase64.decode(previous, "previous"), entries, path);
         }
 
-        private void append(StringBuilder json) {
-            json.append("{\"outcome\":").append(outcome.toJson());
+        /** The JSON form: one object without white space. */
+        public String toJson() {
+            StringBuilder json = new StringBuilder("{\"outcome\":").append(outcome.toJson());
             Receipt.appendBytes(json, "previous", previous);
             json.append(",\"entries\":[");
             for (int i = 0; i < entries.size(); i++) {
@@ -79,7 +94,7 @@ public record Bundle(List<Part> parts) {
                         .append('"');
             }
             Receipt.appendHashes(json.append(']'), "path", path);
-            json.append('}');
+            return json.append('}').toString();
         }
     }
 
@@ -129,7 +144,7 @@ public record Bundle(List<Part> parts) {
     public String toJson() {
         StringBuilder json = new StringBuilder("{\"bundle\":" + VERSION + ",\"parts\":[");
         for (int i = 0; i < parts.size(); i++) {
-            parts.get(i).append(json.append(i == 0 ? "" : ","));
+            json.append(i == 0 ? "" : ",").append(parts.get(i).toJson());
         }
         return json.append("]}").toString();
     }

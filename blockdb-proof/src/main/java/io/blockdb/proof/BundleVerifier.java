@@ -52,7 +52,7 @@ public final class BundleVerifier {
     }
 
     /** Whether this is the commit of a ledger without shards, which has neither a number of entries nor a digest. */
-    static boolean isPlainCommit(Receipt outcome) {
+    public static boolean isPlainCommit(Receipt outcome) {
         return Arrays.equals(outcome.value(), PLAIN_COMMIT);
     }
 
@@ -64,11 +64,7 @@ public final class BundleVerifier {
                 receipt.table().equals(TABLE) && receipt.value() != null,
                 "its outcome is not an entry of _tx with its value");
         require(Arrays.equals(receipt.key(), id), "it belongs to another transaction than part 0");
-        List<EntryLeaf> entries = new ArrayList<>();
-        for (byte[] data : part.entries()) {
-            entries.add(Bundle.leaf(data));
-        }
-        require(entries.stream().allMatch(EntryLeaf::joined), "an entry belongs to another batch than the outcome");
+        List<EntryLeaf> entries = joinedEntries(part);
         byte[] previous = part.previous();
         if (isPlainCommit(receipt) && receipt.entryIndex() > entries.size()) {
             require(
@@ -78,7 +74,35 @@ public final class BundleVerifier {
             require(previous == null, "previous must be null");
         }
         checkPositions(part);
-        return new ProvedTransaction.Part(outcome, List.copyOf(entries));
+        return new ProvedTransaction.Part(outcome, entries);
+    }
+
+    /**
+     * Checks that the entries of a part, and then its outcome, end one batch. The outcome may be of any table. That the
+     * batch has no earlier entries is not proved.
+     *
+     * @throws ProofException if the part is not valid; it names the failed step
+     */
+    public static ProvedTransaction.Part verifyBatch(Bundle.Part part, Keyring keys) throws ProofException {
+        ProvedEntry last = ReceiptVerifier.verify(part.outcome(), keys.of(part.outcome()));
+        require(!last.joinedToNext(), "the batch goes on after the outcome");
+        require(part.previous() == null, "previous must be null");
+        try {
+            List<EntryLeaf> entries = joinedEntries(part);
+            checkPositions(part);
+            return new ProvedTransaction.Part(last, entries);
+        } catch (MalformedException e) {
+            throw new ProofException(ProofException.Step.ENTRY, e.getMessage());
+        }
+    }
+
+    private static List<EntryLeaf> joinedEntries(Bundle.Part part) throws ProofException, MalformedException {
+        List<EntryLeaf> entries = new ArrayList<>();
+        for (byte[] data : part.entries()) {
+            entries.add(Bundle.leaf(data));
+        }
+        require(entries.stream().allMatch(EntryLeaf::joined), "an entry belongs to another batch than the outcome");
+        return List.copyOf(entries);
     }
 
     private static void checkPositions(Bundle.Part part) throws ProofException, MalformedException {

@@ -29,6 +29,29 @@ public final class JsonReader {
         this.text = text;
     }
 
+    /**
+     * Reads one item of an array.
+     *
+     * @param <T> the item
+     */
+    public interface Item<T> {
+        /** Consumes the item. */
+        T read(JsonReader reader) throws MalformedException;
+    }
+
+    /** A reader of UTF-8. */
+    public static JsonReader of(byte[] utf8) throws MalformedException {
+        return new JsonReader(decode(utf8));
+    }
+
+    /** The value of a field that an object must have. */
+    public static <T> T required(@Nullable T value, String name) throws MalformedException {
+        if (value == null) {
+            throw new MalformedException("the field '" + name + "' is missing");
+        }
+        return value;
+    }
+
     /** Decodes UTF-8 strictly. */
     static String decode(byte[] utf8) throws MalformedException {
         try {
@@ -166,6 +189,43 @@ public final class JsonReader {
         return this;
     }
 
+    /** Begins an object whose fields may have any order. Returns the name of the first one, or null if it has none. */
+    public @Nullable String firstName() throws MalformedException {
+        expect('{');
+        return accept('}') ? null : name();
+    }
+
+    /** After the value of a field, returns the name of the next one, or null at the end of the object. */
+    public @Nullable String nextName() throws MalformedException {
+        if (accept(',')) {
+            return name();
+        }
+        expect('}');
+        return null;
+    }
+
+    private String name() throws MalformedException {
+        String name = string();
+        expect(':');
+        return name;
+    }
+
+    /** Passes over the value of a field that the caller does not know. Only its strings and brackets are checked. */
+    public void skipValue() throws MalformedException {
+        int depth = 0;
+        for (char c = next(); depth > 0 || (c != ',' && c != '}'); c = next()) {
+            if (c == '"') {
+                at--;
+                String unused = string();
+            } else if (c == '{' || c == '[') {
+                depth++;
+            } else if ((c == '}' || c == ']') && --depth < 0) {
+                throw malformed("a bracket that closes nothing");
+            }
+        }
+        at--;
+    }
+
     /** Reads a string of canonical base64. */
     public byte[] bytes() throws MalformedException {
         return CanonicalBase64.decode(string(), "a field");
@@ -186,6 +246,11 @@ public final class JsonReader {
         return Receipt.read(this);
     }
 
+    /** Reads a part of a bundle. */
+    public Bundle.Part part() throws MalformedException {
+        return Bundle.Part.read(this);
+    }
+
     /** Consumes the literal null if it is next. */
     public boolean acceptNull() {
         skipWhiteSpace();
@@ -196,14 +261,19 @@ public final class JsonReader {
 
     /** Reads an array of strings. */
     public List<String> strings() throws MalformedException {
+        return list(JsonReader::string);
+    }
+
+    /** Reads an array. */
+    public <T> List<T> list(Item<T> item) throws MalformedException {
         expect('[');
-        List<String> strings = new ArrayList<>();
+        List<T> items = new ArrayList<>();
         if (!accept(']')) {
             do {
-                strings.add(string());
+                items.add(item.read(this));
             } while (accept(','));
             expect(']');
         }
-        return strings;
+        return items;
     }
 }

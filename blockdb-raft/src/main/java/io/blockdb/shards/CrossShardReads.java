@@ -15,6 +15,7 @@ import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.service.Cut;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CrossShardReads {
     /** A cut at a time is closed if the clocks of the leaders differed by less than this. */
-    private static final long SKEW_MICROS = 2_000_000;
+    private static final long SKEW_MICROS = MomentProof.SLACK_MICROS;
 
     /** After so many rounds with different results, a read of several keys locks them. */
     private static final int ROUNDS = 4;
@@ -114,6 +115,14 @@ public final class CrossShardReads {
             }
         }
         return new Cut(heads.stream().map(Source.Head::height).toList());
+    }
+
+    /** The ids of the transactions that are committed in a cut, and write to a table after it. */
+    public List<String> late(TableName table, Cut cut) throws IOException {
+        return router.each(router.all(), shard -> router.read(shard, source -> source.late(table, cut))).stream()
+                .flatMap(List::stream)
+                .distinct()
+                .toList();
     }
 
     /**

@@ -87,21 +87,36 @@ record LocalSource(LocalParticipant replica) implements Source {
         }
         Snapshot base = snapshot(cut);
         Set<TableName> lateTables = new HashSet<>();
+        for (OpenPart part : lateParts(read, base, cut)) {
+            Revision done = Objects.requireNonNull(database().shard().outcome(part.transaction()));
+            Snapshot after = database().snapshotAtSequence(done.sequence());
+            part.keys().written(table).forEach(key -> late.put(key, after));
+            lateTables.addAll(part.keys().writtenTables());
+        }
+        return new Moment(base, late, lateTables);
+    }
+
+    /** The parts that are open in a cut which has their commit, and write something that is read. All are finished now. */
+    private List<OpenPart> lateParts(Footprint read, Snapshot base, Cut cut) throws IOException {
         List<OpenPart> parts = replica.writing(read, base);
         List<Optional<OutcomeEntry>> decisions = replica.endIfDecided(parts);
+        List<OpenPart> late = new ArrayList<>();
         for (int i = 0; i < parts.size(); i++) {
             OutcomeEntry decided = decisions.get(i).orElse(null);
             if (decided != null
                     && decided.outcome().committed()
                     && decided.block().height() <= cut.height(decided.shard())) {
-                Revision done = Objects.requireNonNull(
-                        database().shard().outcome(parts.get(i).transaction()));
-                Snapshot after = database().snapshotAtSequence(done.sequence());
-                parts.get(i).keys().written(table).forEach(key -> late.put(key, after));
-                lateTables.addAll(parts.get(i).keys().writtenTables());
+                late.add(parts.get(i));
             }
         }
-        return new Moment(base, late, lateTables);
+        return late;
+    }
+
+    @Override
+    public List<String> late(TableName table, Cut cut) throws IOException {
+        return lateParts(new Footprint().addRead(table, KeyRange.all()), snapshot(cut), cut).stream()
+                .map(OpenPart::transaction)
+                .toList();
     }
 
     @Override

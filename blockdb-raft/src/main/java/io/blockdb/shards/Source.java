@@ -99,6 +99,9 @@ interface Source {
 
     long entries(Cut cut) throws IOException;
 
+    /** The transactions that are committed in a cut, and write to a table of this shard after it. */
+    List<String> late(TableName table, Cut cut) throws IOException;
+
     Stamp stamp(TableName table, List<byte[]> keys) throws IOException;
 
     /** A key with its block, if it is present. */

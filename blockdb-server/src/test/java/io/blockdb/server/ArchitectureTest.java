@@ -112,7 +112,7 @@ class ArchitectureTest {
             "io.blockdb.base",
             "io.blockdb.bucket",
             "io.blockdb.evidence",
-            "io.blockdb.proof",
+            "io.blockdb.proof..",
             "io.blockdb.service",
             "io.blockdb.settings",
             "io.blockdb.tls",

@@ -9,6 +9,7 @@ import io.blockdb.server.ledgers.RunningException;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.transactions.NotOpenException;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HttpResponseException;
@@ -59,6 +60,9 @@ public final class ProblemMapper {
             problem.retryAfter(RUNNING_SECONDS);
         } else if (code.retrySafe() && code != ErrorCode.DEADLOCK) {
             problem.retryAfter(RETRY_AFTER_SECONDS);
+        }
+        if (failure instanceof NoSuchMomentException) {
+            problem.with("reason", "NO_SUCH_MOMENT"); // tells clients that this 404 is not about a key
         }
         if (failure instanceof ErasedException erased) {
             problem.with("erasure_sequence", erased.erasureSequence());

@@ -8,6 +8,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.Wanted;
+import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
@@ -111,6 +112,15 @@ public final class EndorsementService {
             parts.add(part.withOutcome(of(part.outcome(), wanted)));
         }
         return new Bundle(parts);
+    }
+
+    /** The same evidence of a write with what is wanted in each receipt. */
+    public WriteProof of(WriteProof written, Wanted wanted) throws IOException {
+        Receipt request = written.request();
+        return new WriteProof(
+                of(new Bundle(written.parts()), wanted).parts(),
+                request == null ? null : of(request, wanted),
+                written.salts());
     }
 
     private static LedgerId ledgerOf(Receipt receipt) {

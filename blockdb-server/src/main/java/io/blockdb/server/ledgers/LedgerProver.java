@@ -4,26 +4,27 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.OpenPart;
 import io.blockdb.db.TransactionOutcome;
-import io.blockdb.ledger.LedgerBlock;
-import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
+import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.EntryKey;
+import io.blockdb.service.LedgerEvidence;
 import io.blockdb.service.LocalProofs;
+import io.blockdb.service.ReceiptRights;
 import io.blockdb.service.Task;
 import io.blockdb.shards.OutcomeEntry;
 import io.blockdb.shards.Shards;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.Objects;
-import java.util.stream.IntStream;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -145,16 +146,28 @@ final class LedgerProver implements Prover {
         }
         Receipt receipt =
                 cosigned ? db.receipt(outcome.sequence(), node.cosignedCheckpoint()) : db.receipt(outcome.sequence());
-        try (LedgerCursor cursor = db.engine().blocksFrom(receipt.height())) {
-            LedgerBlock block = Objects.requireNonNull(cursor.next());
-            return Bundle.Part.of(
-                    receipt,
-                    IntStream.range(0, block.entryCount())
-                            .mapToObj(block::leafBytes)
-                            .toList());
-        } catch (MalformedException e) {
-            throw new IOException("block " + receipt.height() + " has an invalid entry: " + e.getMessage(), e);
-        }
+        return evidence(db, cosigned).part(receipt);
+    }
+
+    @Override
+    public MomentProof.Ledger moment(
+            long height, @Nullable Long micros, boolean inCut, ReceiptRights rights, boolean cosigned)
+            throws IOException {
+        return evidence(current(), cosigned).moment(height, micros, inCut, rights);
+    }
+
+    @Override
+    public Optional<WriteProof> ofRequest(String author, byte[] requestId, boolean cosigned) throws IOException {
+        return Optional.ofNullable(evidence(current(), cosigned).ofRequest(author, requestId));
+    }
+
+    @Override
+    public Optional<WriteProof> ofTransaction(String id, boolean cosigned) throws IOException {
+        return Optional.ofNullable(evidence(current(), cosigned).ofTransaction(id));
+    }
+
+    private LedgerEvidence evidence(BlockDb db, boolean cosigned) {
+        return new LedgerEvidence(db, cosigned ? node::cosignedCheckpoint : db::checkpoint);
     }
 
     private BlockDb current() throws IOException {

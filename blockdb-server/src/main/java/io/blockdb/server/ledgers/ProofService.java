@@ -10,8 +10,9 @@ import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
-import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StateProof;
+import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.raft.ShardService;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.node.Node;
@@ -20,12 +21,16 @@ import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.ForbiddenException;
 import io.blockdb.service.Consistency;
+import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Moment;
+import io.blockdb.service.ReceiptRights;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
 import io.blockdb.shards.OutcomeEntry;
 import io.blockdb.shards.Shards;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,6 +49,7 @@ public final class ProofService {
     private static final Duration PATIENCE = Duration.ofSeconds(40);
 
     private static final Pattern TRANSACTION = Pattern.compile("[!-~]{1,128}");
+    private static final TableName TRANSACTIONS = TableName.of("_tx");
 
     private final Node node;
     private final EndorsementService endorsements;
@@ -87,10 +93,20 @@ public final class ProofService {
      */
     public @Nullable Receipt receipt(LedgerTarget target, TableName table, byte[] key, long sequence, boolean cosigned)
             throws IOException {
-        boolean unused = seesValue(target.guard().now(), table);
+        // Only the entry of an erasure says whose it is. So a reader learns nothing of one that it does not get.
+        boolean erasure = table.equals(ReceiptRights.ERASURES);
+        if (!erasure) {
+            requireReceipt(target.guard().now(), table, key, null);
+        }
         Receipt receipt = of(target, prover -> Optional.ofNullable(prover.receipt(table, key, sequence, cosigned)))
                 .orElse(null);
-        return receipt == null ? null : shown(isHere(target) ? target.guard().now() : reader(target), receipt);
+        if (receipt != null) {
+            return shown(isHere(target) ? target.guard().now() : reader(target), receipt);
+        }
+        if (erasure) {
+            target.guard().now().requireAudit();
+        }
+        return null;
     }
 
     /** The receipt of the entry with a sequence. */
@@ -135,20 +151,56 @@ public final class ProofService {
                 : ask(target.shard(), call);
     }
 
-    private static Receipt shown(Caller caller, Receipt receipt) {
-        return seesValue(caller, TableName.of(receipt.table())) ? receipt : receipt.withheld();
+    /** A reader gets the system entries about its tables with their values, but not the reason of an erasure. */
+    private static Receipt shown(Caller caller, Receipt receipt) throws IOException {
+        TableName table = TableName.of(receipt.table());
+        requireReceipt(caller, table, receipt.key(), receipt.value());
+        boolean open = table.isSystem() && !table.isWithheld() && !table.equals(ReceiptRights.ERASURES);
+        return open || caller.mayRead(table) ? receipt : receipt.withheld();
+    }
+
+    private static void requireReceipt(Caller caller, TableName table, byte[] key, byte @Nullable [] value)
+            throws IOException {
+        if (!caller.receiptRights().sees(table, key, value)) {
+            caller.requireAudit();
+        }
     }
 
     /**
      * A caller who may audit but not read gets the proof without the value. A caller who may do neither must not learn
-     * that the entry exists. The layout of the shards is as public as the verifier keys, because every verifier needs it.
+     * that the entry exists.
      */
     private static boolean seesValue(Caller caller, TableName table) {
-        boolean reads = table.equals(ShardLayout.TABLE) || caller.mayRead(table);
+        boolean reads = caller.mayRead(table);
         if (!reads) {
             caller.requireAudit();
         }
         return reads;
+    }
+
+    /**
+     * The evidence of a moment, for a read of a table.
+     *
+     * @param micros the time that has led to the moment; null if none was asked for
+     */
+    public MomentProof moment(
+            LedgerTarget target, TableName table, Moment moment, @Nullable Long micros, boolean cosigned)
+            throws IOException {
+        Caller caller = Task.await(target.guard().current(Consistency.LINEARIZABLE, 0));
+        boolean unused = seesValue(caller, table);
+        ReceiptRights rights = caller.receiptRights();
+        Cut cut = moment.cut();
+        NodeShards shards = node.shards();
+        if (shards == null || !cut.hasShards()) {
+            ShardService.Call<Prover, MomentProof.Ledger> call =
+                    prover -> prover.moment(cut.height(0), micros, false, rights, cosigned);
+            return new MomentProof(List.of(ask(target.shard(), call)), List.of());
+        }
+        long unusedEntries = moment.entries(); // Fails if a shard lacks its block.
+        List<String> late = shards.all().reads().late(table, cut);
+        ShardService.Call<Integer, MomentProof.Ledger> each =
+                shard -> ask(shard, prover -> prover.moment(cut.height(shard), micros, true, rights, cosigned));
+        return new MomentProof(shards.all().each(each), late);
     }
 
     /** The newest checkpoint, or a new one if that has fewer blocks than asked. */
@@ -193,7 +245,7 @@ public final class ProofService {
      */
     public Bundle bundle(AccessGuard guard, String id, boolean cosigned) throws IOException {
         List<Bundle.Part> parts = new ArrayList<>();
-        for (int shard : TRANSACTION.matcher(id).matches() ? completed(id) : List.<Integer>of()) {
+        for (int shard : completed(id)) {
             Optional<Bundle.Part> part = ask(shard, prover -> Optional.ofNullable(prover.part(id, cosigned)));
             parts.add(part.orElseThrow(() -> notCommitted(id)));
         }
@@ -205,6 +257,43 @@ public final class ProofService {
         return bundle;
     }
 
+    /** The evidence of the batch that the caller has written with a request id, or null if there is none. */
+    public @Nullable WriteProof ofRequest(LedgerTarget home, byte[] requestId, boolean cosigned) throws IOException {
+        String author =
+                Task.await(home.guard().current(Consistency.LINEARIZABLE, 0)).id();
+        WriteProof batch = ask(home.shard(), prover -> prover.ofRequest(author, requestId, cosigned))
+                .orElse(null);
+        if (batch == null) {
+            return null;
+        }
+        Bundle.Part part = batch.parts().get(0);
+        EntryLeaf last = leaf(part.entries().get(part.entries().size() - 1));
+        if (node.shards() == null || !last.isOf(TRANSACTIONS)) {
+            return batch;
+        }
+        WriteProof all = ofTransaction(home.guard(), new String(last.key(), StandardCharsets.UTF_8), cosigned);
+        return all == null ? null : new WriteProof(all.parts(), part.outcome(), all.salts());
+    }
+
+    /** The evidence of a transaction that the caller has committed, or null if there is none. */
+    public @Nullable WriteProof ofTransaction(AccessGuard guard, String id, boolean cosigned) throws IOException {
+        List<Bundle.Part> parts = new ArrayList<>();
+        List<byte @Nullable []> salts = new ArrayList<>();
+        for (int shard : completed(id)) {
+            WriteProof part =
+                    ask(shard, prover -> prover.ofTransaction(id, cosigned)).orElse(null);
+            if (part == null) {
+                return null;
+            }
+            parts.addAll(part.parts());
+            salts.addAll(part.salts());
+        }
+        String caller = Task.await(guard.current(Consistency.LINEARIZABLE, 0)).id();
+        return !parts.isEmpty() && leaf(parts.get(0).outcome().entry()).author().equals(caller)
+                ? new WriteProof(parts, null, salts)
+                : null;
+    }
+
     private static StoreException notCommitted(String id) {
         String shown = TRANSACTION.matcher(id).matches() ? "transaction '" + id + "'" : "such a transaction";
         return new StoreException(
@@ -214,6 +303,9 @@ public final class ProofService {
 
     /** Finishes the parts of a committed transaction, and returns its shards, the home first. Decides nothing. */
     private List<Integer> completed(String id) throws IOException {
+        if (!TRANSACTION.matcher(id).matches()) {
+            return List.of();
+        }
         NodeShards shards = node.shards();
         if (shards == null) {
             return List.of(0);
@@ -250,11 +342,15 @@ public final class ProofService {
     }
 
     private static boolean sees(Caller caller, byte[] entry) {
+        EntryLeaf leaf = leaf(entry);
+        return caller.mayAudit()
+                || caller.mayRead(leaf.table())
+                || (!caller.id().isEmpty() && caller.id().equals(leaf.author()));
+    }
+
+    private static EntryLeaf leaf(byte[] entry) {
         try {
-            EntryLeaf leaf = EntryLeaf.parse(entry, 0, entry.length);
-            return caller.mayAudit()
-                    || caller.mayRead(leaf.table())
-                    || (!caller.id().isEmpty() && caller.id().equals(leaf.author()));
+            return EntryLeaf.parse(entry, 0, entry.length);
         } catch (MalformedException e) {
             throw new IllegalStateException("a replica has sent an invalid entry", e);
         }

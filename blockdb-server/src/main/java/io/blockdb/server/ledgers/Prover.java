@@ -7,8 +7,13 @@ import io.blockdb.proof.Bundle;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
+import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.WriteProof;
+import io.blockdb.service.LedgerEvidence;
+import io.blockdb.service.ReceiptRights;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** What a member offers for each ledger that it holds. The member that asks checks the rights. */
@@ -39,6 +44,16 @@ public interface Prover {
 
     /** What a transaction has written in the ledger; null unless it is committed or done there. */
     Bundle.@Nullable Part part(String transaction, boolean cosigned) throws IOException;
+
+    /** As {@link LedgerEvidence#moment}. */
+    MomentProof.Ledger moment(long height, @Nullable Long micros, boolean inCut, ReceiptRights rights, boolean cosigned)
+            throws IOException;
+
+    /** As {@link LedgerEvidence#ofRequest}. */
+    Optional<WriteProof> ofRequest(String author, byte[] requestId, boolean cosigned) throws IOException;
+
+    /** As {@link LedgerEvidence#ofTransaction}. */
+    Optional<WriteProof> ofTransaction(String id, boolean cosigned) throws IOException;
 
     /**
      * A checkpoint.

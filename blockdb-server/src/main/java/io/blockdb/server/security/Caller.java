@@ -1,9 +1,13 @@
 package io.blockdb.server.security;
 
+import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Principals;
+import io.blockdb.service.ReceiptRights;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +92,21 @@ public final class Caller {
     public boolean mayAudit() {
         Principal known = principal;
         return everything || (known != null && known.mayAudit());
+    }
+
+    /** The entries whose receipts the caller may get. */
+    public ReceiptRights receiptRights() {
+        Principal known = principal;
+        List<Grant> reading = known == null
+                ? List.of()
+                : known.grants().stream()
+                        .filter(grant -> grant.role() == Role.READER)
+                        .toList();
+        return new ReceiptRights(
+                id(),
+                mayAudit(),
+                reads || reading.contains(Grant.of(Role.READER)),
+                reading.stream().map(Grant::table).filter(Objects::nonNull).toList());
     }
 
     /** Whether the caller may do everything. */

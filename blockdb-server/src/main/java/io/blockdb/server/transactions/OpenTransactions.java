@@ -130,11 +130,15 @@ public final class OpenTransactions implements AutoCloseable {
         return new StoreException(ErrorCode.NOT_FOUND, "there is no transaction '" + id + "'");
     }
 
-    /** Begins a transaction, and completes with its id. It is aborted after a while. */
-    public CompletableFuture<String> begin(AccessGuard guard, Duration timeout, boolean readOnly) {
-        byte[] bytes = new byte[RANDOM_BYTES];
+    /**
+     * Begins a transaction, and completes with its id. It is aborted after a while.
+     *
+     * @param nonce the hex digits that the id ends with, or none. They let a client tell its commit from an earlier one
+     */
+    public CompletableFuture<String> begin(AccessGuard guard, Duration timeout, boolean readOnly, String nonce) {
+        byte[] bytes = new byte[RANDOM_BYTES - nonce.length() / 2];
         random.nextBytes(bytes);
-        String id = node.nodeId() + "~" + HexFormat.of().formatHex(bytes);
+        String id = node.nodeId() + "~" + HexFormat.of().formatHex(bytes) + nonce;
         long openings = node.openings();
         return Task.startIn(
                         threads,

@@ -62,8 +62,11 @@ final class AskingInTransactions {
     }
 
     void withoutKey() throws IOException {
-        ask("bundle").with("tx_id", committed()).expect(409);
+        String id = committed();
+        ask("bundle").with("tx_id", id).expect(409);
         ask("checkpoints").expect(409);
+        ask("moment").expect(409);
+        ask("written").body("{\"tx_id\":\"" + id + "\"}").expect(409);
     }
 
     /** Commits a transaction, and goes on as a caller without rights. */

@@ -24,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -244,6 +245,10 @@ class OpenApiAnswersTest {
         ask("keys").expect(200);
         ask("rotateKey").expect(200);
         ask("keys").header("Accept: application/json").expect(200);
+        ask("moment").with("at", 1_000_000).expect(404);
+        ask("moment").with("at", Instant.now()).expect(200);
+        ask("written").expect(200);
+        ask("written").body("{\"request_id\":\"one\",\"ledger\":\"00\"}").expect(404);
         ask("recentWrites").expect(200);
         ask("batchOfEntry").expect(200);
         ask("batchOfEntry").with("sequence", 1_000_000).expect(404);
@@ -473,6 +478,7 @@ class OpenApiAnswersTest {
         try (TrialServer server = new TrialServer(directory.resolve("pages"), Map.of("server.enable_cors", "false"))) {
             asking.of(server.port(), null);
             ask("logout").header("Origin: https://elsewhere.example").expect(403);
+            ask("written").header("Origin: https://elsewhere.example").expect(403);
         }
     }
 

@@ -23,6 +23,7 @@ final class Schemas {
     private static final Set<String> KEYWORDS = Set.of(
             "$ref",
             "allOf",
+            "oneOf",
             "type",
             "const",
             "enum",
@@ -82,6 +83,15 @@ final class Schemas {
         }
         for (Object part : JsonTree.array(schema.get("allOf"))) {
             check(JsonTree.object(part), value, at, problems, false);
+        }
+        if (schema.containsKey("oneOf")) {
+            // The alternatives in this description differ in their types.
+            JsonTree.array(schema.get("oneOf")).stream()
+                    .filter(one -> hasType(resolved(one), value))
+                    .findAny()
+                    .ifPresentOrElse(
+                            one -> check(JsonTree.object(one), value, at, problems, closed),
+                            () -> problems.add(at + ": " + value + " is none of " + schema.get("oneOf")));
         }
         if (!hasType(schema, value)) {
             problems.add(at + ": " + value + " is no " + schema.get("type"));

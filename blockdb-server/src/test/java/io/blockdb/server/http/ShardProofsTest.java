@@ -76,7 +76,7 @@ class ShardProofsTest {
         return BundleVerifier.verify(bundle, keys(server, threshold, headers));
     }
 
-    private static Keyring keys(RunningServer server, int threshold, String... headers) throws Exception {
+    static Keyring keys(RunningServer server, int threshold, String... headers) throws Exception {
         List<Signer> signers = new ArrayList<>();
         Matcher key = Pattern.compile("blockdb/\\w+\\+[^\"]+")
                 .matcher(good(server.get(CHECKPOINTS, headers)).body());

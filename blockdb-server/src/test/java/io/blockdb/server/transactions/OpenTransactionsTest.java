@@ -57,7 +57,7 @@ class OpenTransactionsTest {
     }
 
     private String begin() throws IOException {
-        return Task.await(transactions.begin(guard, Duration.ofMinutes(5), false));
+        return Task.await(transactions.begin(guard, Duration.ofMinutes(5), false, ""));
     }
 
     private void read(String id, int number, int length) throws IOException {

@@ -47,6 +47,11 @@ public final class EntryJson {
     public static void bytes(JsonGenerator json, String name, byte @Nullable [] bytes, JsonByteEncoding shown)
             throws IOException {
         json.writeFieldName(name);
+        bytes(json, bytes, shown);
+    }
+
+    /** Writes bytes, which may be null. */
+    public static void bytes(JsonGenerator json, byte @Nullable [] bytes, JsonByteEncoding shown) throws IOException {
         if (bytes == null) {
             json.writeNull();
         } else {

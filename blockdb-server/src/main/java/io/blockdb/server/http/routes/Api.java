@@ -93,6 +93,7 @@ public record Api(
                                         ledgers.proofs(),
                                         ledgers.proofs().endorsements())
                                 .routes(),
+                        new VerifiedCallResource(targets, read, ledgers.proofs()).routes(),
                         new TileResource(targets, ledgers.tiles()).routes(),
                         new WitnessResource(witnesses, ledgers.proofs()).routes(),
                         new AnchorResource(targets, monitoring.anchors()).routes(),

@@ -91,7 +91,8 @@ final class LedgerResolver {
         return ledger == null ? 0 : shardOf(ctx, ledger);
     }
 
-    private static int shardOf(Context ctx, String ledger) throws IOException {
+    /** The shard of a ledger, as {@link #named}. */
+    static int shardOf(Context ctx, String ledger) throws IOException {
         List<String> ids = HttpArguments.guard(ctx).store().ledgers();
         if (!ids.contains(ledger)) {
             throw noSuchLedger(

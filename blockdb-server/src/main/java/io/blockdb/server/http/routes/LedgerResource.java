@@ -92,7 +92,7 @@ record LedgerResource(
                 ctx, ContentNegotiation.JSON, endorsements.of(receipt, wanted).toJsonBytes());
     }
 
-    private static Wanted wanted(Context ctx) {
+    static Wanted wanted(Context ctx) {
         return new Wanted(HttpArguments.flag(ctx, "witnessed"), HttpArguments.flag(ctx, "stamped"));
     }
 

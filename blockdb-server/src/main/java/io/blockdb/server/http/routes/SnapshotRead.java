@@ -115,7 +115,7 @@ final class SnapshotRead {
     }
 
     /** @param oneKey whether one key is read, for which one height is enough */
-    private static ReadPoint asked(Context ctx, LedgerTarget target, boolean oneKey) throws IOException {
+    static ReadPoint asked(Context ctx, LedgerTarget target, boolean oneKey) throws IOException {
         ReadPoint now = current(ctx);
         String text = ctx.queryParam("at");
         if (text == null) {

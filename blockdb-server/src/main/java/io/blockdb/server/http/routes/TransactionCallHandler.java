@@ -73,14 +73,18 @@ record TransactionCallHandler(OpenTransactions transactions, String nodeId, Serv
     }
 
     private CompletableFuture<Answer> begin(AccessGuard guard, byte[] body) {
-        JsonBody fields = JsonBody.of(body, "timeout_seconds", "read_only");
+        JsonBody fields = JsonBody.of(body, "timeout_seconds", "read_only", "nonce");
+        String nonce = fields.text("nonce");
+        if (nonce != null && !nonce.matches("[0-9a-f]{16}")) {
+            throw HttpProblem.invalid("nonce must be 16 of the digits 0-9, a-f");
+        }
         long seconds = fields.number("timeout_seconds", timeoutMax.toSeconds());
         if (seconds < 1 || seconds > timeoutMax.toSeconds()) {
             throw HttpProblem.invalid("timeout_seconds must be 1 to " + timeoutMax.toSeconds()
                     + " (cluster.transaction_timeout), is " + seconds);
         }
         return transactions
-                .begin(guard, Duration.ofSeconds(seconds), fields.flag("read_only", false))
+                .begin(guard, Duration.ofSeconds(seconds), fields.flag("read_only", false), nonce == null ? "" : nonce)
                 .thenApply(id -> new Answer(201, 0, Json.success(json -> {
                     json.writeStringField("tx_id", id);
                     json.writeStringField("state", "open");

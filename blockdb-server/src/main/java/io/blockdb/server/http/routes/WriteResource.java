@@ -167,13 +167,14 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
     /** The id by which the client may repeat the request, or null. */
     static byte @Nullable [] requestId(Context ctx) {
         String text = ctx.header("Idempotency-Key");
-        if (text == null) {
-            return null;
-        }
+        return text == null ? null : requestId("Idempotency-Key", text);
+    }
+
+    /** @param name the header or field that has the id */
+    static byte[] requestId(String name, String text) {
         byte[] id = text.getBytes(StandardCharsets.UTF_8);
         if (id.length == 0 || id.length > REQUEST_ID_LENGTH_MAX) {
-            throw HttpProblem.invalid(
-                    "Idempotency-Key must have 1 to " + REQUEST_ID_LENGTH_MAX + " bytes, has " + id.length);
+            throw HttpProblem.invalid(name + " must have 1 to " + REQUEST_ID_LENGTH_MAX + " bytes, has " + id.length);
         }
         return id;
     }

@@ -1,0 +1,81 @@
+package io.blockdb.proof.evidence;
+
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.JsonReader;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.Receipt;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The evidence that an author gets of its own batch or transaction (LEDGER.md, section Evidence of a write). An instance has
+ * the right form, but {@link #verify} checks whether it is valid.
+ *
+ * @param parts the batch with the receipt of its last entry; over shards, the parts of its bundle
+ * @param request for a batch over shards, the receipt of its entry in {@code _requests}; otherwise null
+ * @param salts one for each entry of all parts, in their order: empty if it has none, and null if its value is erased
+ */
+public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, List<byte @Nullable []> salts) {
+
+    /** Copies the lists. */
+    public WriteProof {
+        parts = List.copyOf(parts);
+        salts = Collections.<byte @Nullable []>unmodifiableList(new ArrayList<byte @Nullable []>(salts));
+    }
+
+    /**
+     * Parses the answer of a server. Fields that it does not know are ignored, except in parts and receipts.
+     *
+     * @param json UTF-8
+     * @return null if the server says that it has no such write
+     */
+    public static @Nullable WriteProof parse(byte[] json) throws MalformedException {
+        JsonReader reader = JsonReader.of(json);
+        WriteProof written = null;
+        for (String name = reader.firstName(); name != null; name = reader.nextName()) {
+            if (!name.equals("written")) {
+                reader.skipValue();
+            } else if (!reader.acceptNull()) {
+                written = read(reader);
+            }
+        }
+        reader.end();
+        return written;
+    }
+
+    private static WriteProof read(JsonReader reader) throws MalformedException {
+        List<Bundle.Part> parts = null;
+        Receipt request = null;
+        List<byte @Nullable []> salts = null;
+        for (String name = reader.firstName(); name != null; name = reader.nextName()) {
+            switch (name) {
+                case "parts" -> parts = reader.list(JsonReader::part);
+                case "request" -> request = reader.acceptNull() ? null : reader.receipt();
+                case "salts" -> salts = readSalts(reader);
+                default -> reader.skipValue();
+            }
+        }
+        return new WriteProof(JsonReader.required(parts, "parts"), request, JsonReader.required(salts, "salts"));
+    }
+
+    private static List<byte @Nullable []> readSalts(JsonReader reader) throws MalformedException {
+        List<byte @Nullable []> salts = new ArrayList<>();
+        reader.<Optional<byte[]>>list(item -> item.acceptNull() ? Optional.empty() : Optional.of(item.bytes()))
+                .forEach(salt -> salts.add(salt.orElse(null)));
+        return salts;
+    }
+
+    /**
+     * Checks the evidence, and compares it with what was sent.
+     *
+     * @throws ProofException if it is not valid, is that of another request, or has other writes
+     */
+    public ProvedWrite verify(Keyring keys, SentWrites sent) throws ProofException {
+        return WriteVerifier.verify(this, keys, sent);
+    }
+}

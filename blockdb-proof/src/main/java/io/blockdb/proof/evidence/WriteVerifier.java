@@ -1,0 +1,196 @@
+package io.blockdb.proof.evidence;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.KeyText;
+import io.blockdb.base.TableName;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.BundleVerifier;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.ProvedTransaction;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ReceiptVerifier;
+import io.blockdb.proof.evidence.ProvedWrite.Place;
+import io.blockdb.proof.evidence.SentWrites.Write;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The steps of LEDGER.md, section Evidence of a write. An instance checks one proof. */
+final class WriteVerifier {
+    private static final TableName REQUESTS = TableName.of("_requests");
+    private static final TableName TRANSACTIONS = TableName.of("_tx");
+
+    /** The server turns a lifetime into an expiry before the block gets its time, and perhaps by another clock. */
+    private static final Duration LIFETIME_TOLERANCE = Duration.ofMinutes(1);
+
+    private final SentWrites sent;
+
+    /** The last write of each key. */
+    private final Map<Key, Write> last = new LinkedHashMap<>();
+
+    /** The keys that were put, whatever followed. */
+    private final Set<Key> put = new HashSet<>();
+
+    private record Key(TableName table, String bytes) {
+        Key(TableName table, byte[] bytes) {
+            this(table, new String(bytes, ISO_8859_1));
+        }
+
+        @Override
+        public String toString() {
+            return "key " + KeyText.of(bytes.getBytes(ISO_8859_1)) + " of table '" + table + "'";
+        }
+    }
+
+    private WriteVerifier(SentWrites sent) {
+        this.sent = sent;
+        for (Write write : sent.writes()) {
+            Key key = new Key(write.table(), write.key());
+            last.put(key, write);
+            if (write.value() != null) {
+                put.add(key);
+            }
+        }
+    }
+
+    static ProvedWrite verify(WriteProof proof, Keyring keys, SentWrites sent) throws ProofException {
+        List<ProvedTransaction.Part> parts = parts(proof.parts(), keys);
+        List<Checkpoint> checkpoints = new ArrayList<>();
+        parts.forEach(part -> checkpoints.add(part.outcome().checkpoint()));
+        ProvedEntry closing = parts.get(0).outcome();
+        Receipt request = proof.request();
+        if (request != null) {
+            closing = following(parts.get(0), ReceiptVerifier.verify(request, keys.of(request)));
+            checkpoints.add(closing.checkpoint());
+        }
+        WriteVerifier verifier = new WriteVerifier(sent);
+        verifier.checkFresh(closing);
+        return verifier.result(verifier.places(parts, proof.salts()), checkpoints);
+    }
+
+    private static List<ProvedTransaction.Part> parts(List<Bundle.Part> parts, Keyring keys) throws ProofException {
+        require(!parts.isEmpty(), "it has no part");
+        Receipt outcome = parts.get(0).outcome();
+        if (outcome.table().equals(TRANSACTIONS.toString()) && !BundleVerifier.isPlainCommit(outcome)) {
+            return BundleVerifier.verify(new Bundle(parts), keys).parts();
+        }
+        require(parts.size() == 1, "a batch of one ledger has one part, found " + parts.size());
+        return List.of(BundleVerifier.verifyBatch(parts.get(0), keys));
+    }
+
+    private static ProvedEntry following(ProvedTransaction.Part home, ProvedEntry request) throws ProofException {
+        require(
+                home.outcome().joinedToNext()
+                        && request.checkpoint().origin().ledgerId().equals(home.ledger())
+                        && request.sequence() == home.outcome().sequence() + 1,
+                "the request id was not written together with the commit");
+        return request;
+    }
+
+    /** Without this, an earlier request with equal writes would pass. */
+    private void checkFresh(ProvedEntry closing) throws ProofException {
+        String key = sent.transaction() ? sent.id() : closing.author() + '\0' + sent.id();
+        require(
+                closing.table().equals(sent.transaction() ? TRANSACTIONS : REQUESTS)
+                        && Arrays.equals(closing.key(), key.getBytes(UTF_8)),
+                "it does not belong to " + (sent.transaction() ? "transaction " : "request ") + sent.id());
+    }
+
+    private Map<Key, Place> places(List<ProvedTransaction.Part> parts, List<byte @Nullable []> salts)
+            throws ProofException {
+        int count = parts.stream().mapToInt(part -> part.entries().size()).sum();
+        require(salts.size() == count, "it has " + count + " entries, but " + salts.size() + " salts");
+        long committed = parts.get(0).outcome().timestamp();
+        Map<Key, Place> places = new HashMap<>();
+        for (ProvedTransaction.Part part : parts) {
+            ProvedEntry block = part.outcome();
+            for (int i = 0; i < part.entries().size(); i++) {
+                EntryLeaf leaf = part.entries().get(i);
+                Key key = new Key(leaf.table(), leaf.key());
+                Write write = last.get(key);
+                if (write == null || places.containsKey(key)) {
+                    throw refusal("it has an entry of " + key + " that was not sent");
+                }
+                checkValue(key, write.value(), leaf, salts.get(places.size()));
+                checkExpiry(key, write, leaf.expiresAt(), committed);
+                places.put(
+                        key,
+                        new Place(
+                                write,
+                                part.ledger(),
+                                part.sequence(i),
+                                block.height(),
+                                block.timestamp(),
+                                leaf.expiresAt()));
+            }
+        }
+        return places;
+    }
+
+    private static void checkValue(Key key, byte @Nullable [] value, EntryLeaf leaf, byte @Nullable [] salt)
+            throws ProofException {
+        if (value == null || leaf.kind() == EntryLeaf.KIND_DELETE) {
+            require(value == null, key + " was deleted, but a put was sent");
+            require(leaf.kind() == EntryLeaf.KIND_DELETE, key + " was put, but a delete was sent");
+        } else if (salt == null) {
+            throw refusal("the server withholds the salt of " + key + ", as it does after an erasure");
+        } else {
+            require(leaf.digestMatches(salt, value), key + " has another value than the one that was sent");
+        }
+    }
+
+    private void checkExpiry(Key key, Write write, long expiresAt, long committed) throws ProofException {
+        Duration lifetime = write.lifetime();
+        boolean same = lifetime == null
+                ? expiresAt == write.expiresAt()
+                : expiresAt != 0
+                        && Duration.of(expiresAt - committed, ChronoUnit.MICROS)
+                                        .minus(lifetime)
+                                        .abs()
+                                        .compareTo(LIFETIME_TOLERANCE.plus(sent.elapsed()))
+                                <= 0;
+        require(same, key + " has another expiry than the one that was sent");
+    }
+
+    private ProvedWrite result(Map<Key, Place> places, List<Checkpoint> checkpoints) throws ProofException {
+        List<Place> entries = new ArrayList<>();
+        List<Write> missing = new ArrayList<>();
+        for (Map.Entry<Key, Write> write : last.entrySet()) {
+            Place place = places.get(write.getKey());
+            if (place != null) {
+                entries.add(place);
+                continue;
+            }
+            // A transaction writes nothing for an absent key that it has put and then deleted.
+            require(sent.transaction() && put.contains(write.getKey()), "it has no entry of " + write.getKey());
+            if (write.getValue().value() != null) {
+                missing.add(write.getValue());
+            }
+        }
+        return new ProvedWrite(entries, missing, checkpoints);
+    }
+
+    private static void require(boolean holds, String problem) throws ProofException {
+        if (!holds) {
+            throw refusal(problem);
+        }
+    }
+
+    private static ProofException refusal(String problem) {
+        return new ProofException(ProofException.Step.WRITE, problem);
+    }
+}

@@ -1,0 +1,344 @@
+package io.blockdb.server.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.access.Grant;
+import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Commit;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.BundleVerifier;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedTransaction;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.ProvedMoment;
+import io.blockdb.proof.evidence.ProvedWrite;
+import io.blockdb.proof.evidence.SentWrites;
+import io.blockdb.proof.evidence.SentWrites.Write;
+import io.blockdb.proof.evidence.WriteProof;
+import io.blockdb.server.http.RunningServer.Answer;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The evidence of writes, moments and erasures: who gets it, and what it is compared with. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class VerifiedCallsTest {
+    private static final TableName TABLE = TableName.of("t");
+    private static final TableName OTHER = TableName.of("other");
+    private static final String NONCE = "0123456789abcdef";
+
+    private TrialServer server;
+    private RunningServer http;
+    private BlockDb db;
+    private Keyring keys;
+    private String writer;
+    private String reader;
+    private String auditor;
+
+    @BeforeAll
+    void start(@TempDir Path directory) throws Exception {
+        server = new TrialServer(directory, Map.of("auth.enabled", "true"));
+        http = RunningServer.at(server.port());
+        db = server.node().database();
+        db.createTable(TABLE, TablePolicy.VERSIONED, true);
+        db.createTable(OTHER, TablePolicy.VERSIONED, true);
+        writer = bearer("writer", Grant.of(Role.WRITER, TABLE));
+        reader = bearer("reader", Grant.of(Role.READER, TABLE));
+        auditor = bearer("auditor", Grant.of(Role.AUDITOR));
+        keys = ShardProofsTest.keys(http, 1, reader);
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        server.close();
+    }
+
+    private String bearer(String name, Grant... grants) throws IOException {
+        String id = db.principals().add(name, List.of(grants), "").id();
+        return "Authorization: Bearer "
+                + db.principals().createToken(id, "", 0, "").text().reveal();
+    }
+
+    private static Answer good(Answer answer) {
+        assertTrue(answer.status() < 300, answer::toString);
+        return answer;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private static Write write(String key, @Nullable String value) {
+        return new Write(TABLE, bytes(key), value == null ? null : bytes(value), 0, null);
+    }
+
+    private static SentWrites batch(String id, Write... writes) {
+        return new SentWrites(id, false, List.of(writes), Duration.ZERO);
+    }
+
+    private static @Nullable WriteProof written(RunningServer from, String query, String body, String... headers)
+            throws Exception {
+        return WriteProof.parse(bytes(
+                good(from.post("/api/v1/ledger/written" + query, body, headers)).body()));
+    }
+
+    private WriteProof send(String id, String operations) throws Exception {
+        good(http.post(
+                "/api/v1/batch",
+                "{\"table\":\"t\",\"operations\":" + operations + "}",
+                writer,
+                "Idempotency-Key: " + id));
+        return Objects.requireNonNull(written(http, "", "{\"request_id\":\"" + id + "\"}", writer));
+    }
+
+    private void assertRefused(String reason, WriteProof proof, SentWrites sent) {
+        String message = String.valueOf(assertThrows(ProofException.class, () -> proof.verify(keys, sent))
+                .getMessage());
+        assertTrue(message.contains(reason), message);
+    }
+
+    @Test
+    void aWriterWhoMayNotReadProvesExactlyWhatItHasSent() throws Exception {
+        long before = db.put(TABLE, bytes("b"), bytes("old")).sequence();
+        WriteProof proof = send("r1", "[{\"key\":\"a\",\"value\":\"1\"},{\"type\":\"delete\",\"key\":\"b\"}]");
+        Write put = write("a", "1");
+        Write delete = write("b", null);
+
+        ProvedWrite proved = proof.verify(keys, batch("r1", put, delete));
+
+        assertEquals(
+                List.of(before + 1, before + 2),
+                proved.entries().stream().map(ProvedWrite.Place::sequence).toList());
+        assertRefused("does not belong to request r2", proof, batch("r2", put, delete));
+        assertRefused("another value", proof, batch("r1", write("a", "2"), delete));
+        assertRefused("a put was sent", proof, batch("r1", put, write("b", "")));
+        assertRefused("a delete was sent", proof, batch("r1", write("a", null), delete));
+        assertRefused("was not sent", proof, batch("r1", put));
+        assertRefused("has no entry", proof, batch("r1", put, delete, write("c", "")));
+        assertRefused("another expiry", proof, batch("r1", new Write(TABLE, bytes("a"), bytes("1"), 9, null), delete));
+        assertNull(written(http, "", "{\"request_id\":\"r1\"}", auditor));
+        assertNull(written(http, "", "{}", writer));
+    }
+
+    @Test
+    void aLifetimeIsComparedWithTheTimeOfTheBlock() throws Exception {
+        WriteProof proof = send("ttl", "[{\"key\":\"c\",\"value\":\"\",\"ttl_seconds\":36000}]");
+
+        Write sent = new Write(TABLE, bytes("c"), bytes(""), 0, Duration.ofHours(10));
+        assertEquals(1, proof.verify(keys, batch("ttl", sent)).entries().size());
+        assertRefused("expiry", proof, batch("ttl", new Write(TABLE, bytes("c"), bytes(""), 0, Duration.ofHours(9))));
+        assertRefused("expiry", proof, batch("ttl", write("c", "")));
+    }
+
+    @Test
+    void anErasureTakesTheSaltFromTheAuthorAndIsShownToReadersWithoutItsReason() throws Exception {
+        SentWrites sent = batch("gone", write("d", "secret"));
+        long sequence = send("gone", "[{\"key\":\"d\",\"value\":\"secret\"}]")
+                .verify(keys, sent)
+                .entries()
+                .get(0)
+                .sequence();
+        long foreign = db.put(OTHER, bytes("d"), bytes("")).sequence();
+        assertEquals(403, erasure(sequence, reader).status());
+
+        db.erase(TABLE, bytes("d"), sequence, "asked", "");
+        long foreignErasure = db.erase(OTHER, bytes("d"), foreign, "asked", "").sequence();
+
+        assertRefused("salt", Objects.requireNonNull(written(http, "", "{\"request_id\":\"gone\"}", writer)), sent);
+        assertNull(Receipt.parse(good(erasure(sequence, reader)).body()).value());
+        assertNotNull(Receipt.parse(good(erasure(sequence, auditor)).body()).value());
+        assertEquals(403, erasure(sequence, writer).status());
+        assertEquals(403, erasure(foreign, reader).status());
+        assertEquals(
+                403,
+                http.get("/api/v1/ledger/receipt?sequence=" + foreignErasure, reader)
+                        .status());
+        assertNotNull(Receipt.parse(good(http.get("/api/v1/receipt/t?table=_tables", reader))
+                        .body())
+                .value());
+        assertEquals(
+                403, http.get("/api/v1/receipt/other?table=_tables", reader).status());
+    }
+
+    private Answer erasure(long sequence, String caller) throws IOException {
+        String key = Base64.getEncoder()
+                .encodeToString(ByteBuffer.allocate(8).putLong(sequence).array());
+        return http.get(
+                "/api/v1/receipt/" + URLEncoder.encode(key, UTF_8) + "?table=_erasures&encoding=base64", caller);
+    }
+
+    @Test
+    void aTransactionIsProvedToItsAuthorWithItsLastWrites() throws Exception {
+        String author = bearer("both", Grant.of(Role.WRITER, TABLE), Grant.of(Role.READER, TABLE));
+        assertEquals(400, http.post("/api/v1/tx", "{\"nonce\":\"x\"}", author).status());
+        String id = good(http.post("/api/v1/tx", "{\"nonce\":\"" + NONCE + "\"}", author))
+                .field("tx_id");
+        String path = "/api/v1/tx/" + id;
+        String asked = "{\"tx_id\":\"" + id + "\"}";
+        good(http.post(path + "/put", "{\"table\":\"t\",\"key\":\"e\",\"value\":\"1\"}", author));
+        good(http.post(path + "/put", "{\"table\":\"t\",\"key\":\"e\",\"value\":\"2\"}", author));
+        good(http.post(path + "/put", "{\"table\":\"t\",\"key\":\"f\",\"value\":\"\"}", author));
+        good(http.post(path + "/delete", "{\"table\":\"t\",\"key\":\"f\"}", author));
+        assertNull(written(http, "", asked, author));
+        good(http.post(path + "/commit", "", author));
+        List<Write> writes = List.of(write("e", "1"), write("e", "2"), write("f", ""), write("f", null));
+
+        WriteProof proof = Objects.requireNonNull(written(http, "", asked, author));
+
+        assertTrue(id.endsWith(NONCE), id);
+        ProvedWrite proved = proof.verify(keys, new SentWrites(id, true, writes, Duration.ZERO));
+        assertEquals(
+                List.of(writes.get(1)),
+                proved.entries().stream().map(ProvedWrite.Place::write).toList());
+        List<Write> more = writes.subList(0, 3);
+        assertEquals(
+                List.of(writes.get(2)),
+                proof.verify(keys, new SentWrites(id, true, more, Duration.ZERO))
+                        .missing());
+        assertRefused(
+                "has no entry", proof, new SentWrites(id, true, List.of(writes.get(1), writes.get(3)), Duration.ZERO));
+        assertRefused("does not belong", proof, new SentWrites(id + "0", true, writes, Duration.ZERO));
+        assertNull(written(http, "", asked, writer));
+    }
+
+    private static MomentProof moment(RunningServer from, String query, String... headers) throws Exception {
+        return MomentProof.parse(bytes(
+                good(from.get("/api/v1/ledger/moment?table=t" + query, headers)).body()));
+    }
+
+    /** Writes a block that is later than all before it. */
+    private Commit later(TableName table) throws IOException {
+        long before = db.block(db.snapshot().height()).timestamp();
+        Commit commit;
+        do {
+            commit = db.put(table, bytes("clock"), bytes(""));
+        } while (commit.timestamp() == before);
+        return commit;
+    }
+
+    @Test
+    void twoHeadersProveATimeToThoseWhoMaySeeThem() throws Exception {
+        Commit first = later(TABLE);
+        Commit second = later(TABLE);
+        Commit hidden = later(OTHER);
+        Commit last = later(TABLE);
+
+        MomentProof proof = moment(http, "&at=" + TimeText.of(first.timestamp()), reader);
+
+        ProvedMoment.Ledger proved =
+                proof.verify(keys, first.timestamp()).ledgers().get(0);
+        assertEquals(first.height(), proved.height());
+        assertTrue(proved.timeProved());
+        assertNull(Objects.requireNonNull(proof.ledgers().get(0).block()).value());
+        assertThrows(ProofException.class, () -> proof.verify(keys, first.timestamp() - 1));
+        assertThrows(ProofException.class, () -> proof.verify(keys, second.timestamp()));
+        assertFalse(provesTime(second, reader));
+        assertFalse(provesTime(hidden, reader));
+        assertTrue(provesTime(hidden, auditor));
+        assertTrue(provesTime(last, reader));
+        for (String missing : List.of("ledger/moment?table=t&at=2999-01-01", "get/clock?table=t&at=1000000")) {
+            assertEquals(
+                    "NO_SUCH_MOMENT", http.get("/api/v1/" + missing, reader).field("reason"));
+        }
+    }
+
+    private boolean provesTime(Commit commit, String caller) throws Exception {
+        return moment(http, "&at=" + TimeText.of(commit.timestamp()), caller)
+                .verify(keys, commit.timestamp())
+                .ledgers()
+                .get(0)
+                .timeProved();
+    }
+
+    @Test
+    void aCutBetweenACommitAndItsFinishNamesTheTransaction(@TempDir Path directory) throws Exception {
+        try (ShardedServers cluster = new ShardedServers(directory, 2, Map.of())) {
+            overShards(cluster.member(0), 1);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aMajorityProvesShardsThatTheAskedMemberDoesNotHold(@TempDir Path directory) throws Exception {
+        try (ShardedServers cluster = new ShardedServers(directory, 2, Map.of())) {
+            cluster.growTo(4);
+            int member = IntStream.range(0, 4)
+                    .filter(each -> !cluster.holds(each, 1))
+                    .findAny()
+                    .orElseThrow();
+            overShards(cluster.member(member), 2);
+        }
+    }
+
+    private static void overShards(RunningServer member, int threshold) throws Exception {
+        Write[] writes =
+                IntStream.range(0, 20).mapToObj(i -> write("k" + i, "v")).toArray(Write[]::new);
+        String body = IntStream.range(0, writes.length)
+                .mapToObj(i -> "{\"key\":\"k" + i + "\",\"value\":\"v\"}")
+                .collect(Collectors.joining(",", "{\"table\":\"t\",\"operations\":[", "]}"));
+        Answer answer = good(member.post("/api/v1/batch", body, "Idempotency-Key: r"));
+        String id = answer.field("tx_id");
+        Keyring keys = ShardProofsTest.keys(member, threshold);
+
+        String asked = "{\"request_id\":\"r\",\"ledger\":\"" + answer.field("ledger_id") + "\"}";
+        WriteProof proof = Objects.requireNonNull(written(member, "?cosigned=true", asked));
+
+        assertEquals(20, proof.verify(keys, batch("r", writes)).entries().size());
+        WriteProof withoutId = new WriteProof(proof.parts(), null, proof.salts());
+        assertThrows(ProofException.class, () -> withoutId.verify(keys, batch("r", writes)));
+        ProvedTransaction bundle = BundleVerifier.verify(new Bundle(proof.parts()), keys);
+        ProvedTransaction.Part home = bundle.parts().get(0);
+        ProvedTransaction.Part part = bundle.parts().get(1);
+        ProvedMoment now = moment(member, "&cosigned=true").verify(keys, null);
+        assertEquals(List.of(), now.late());
+        boolean homeFirst = now.ledgers().get(0).id().equals(home.ledger());
+        long committed = home.outcome().height();
+        long prepared = part.outcome().height() - 1;
+
+        ProvedMoment between = moment(member, "&cosigned=true&at=" + cut(homeFirst, committed, prepared))
+                .verify(keys, null);
+        assertEquals(List.of(id), between.late());
+        assertEquals(part.entries().size(), between.lateEntries(id, bundle).size());
+        ProvedMoment before = moment(member, "&cosigned=true&at=" + cut(homeFirst, committed - 1, prepared))
+                .verify(keys, null);
+        assertEquals(List.of(), before.late());
+        assertThrows(ProofException.class, () -> before.lateEntries(id, bundle));
+        long time = home.outcome().timestamp();
+        assertTrue(moment(member, "&cosigned=true&at=" + TimeText.of(time)).verify(keys, time).ledgers().stream()
+                .allMatch(ProvedMoment.Ledger::timeProved));
+        assertEquals(
+                "NO_SUCH_MOMENT",
+                member.get("/api/v1/ledger/moment?table=t&at=1.1000000").field("reason"));
+    }
+
+    private static String cut(boolean homeFirst, long home, long other) {
+        return homeFirst ? home + "." + other : other + "." + home;
+    }
+}

@@ -37,6 +37,13 @@ export class Entry {
   timestamp;
   /** @readonly @type {string | undefined} */
   author;
+  /**
+   * Of a verified entry: why it has a value or none. "erased" is proved by the ledger. "withheld" means that the server gives
+   * neither the value nor such a proof.
+   *
+   * @readonly @type {"present" | "deleted" | "erased" | "withheld" | undefined}
+   */
+  state;
   /** Present exactly if the client has verified the entry. @readonly @type {Proof | undefined} */
   proof;
 
@@ -52,6 +59,7 @@ export class Entry {
     this.height = facts.height;
     this.timestamp = facts.timestamp;
     this.author = facts.author;
+    this.state = facts.state;
     this.proof = facts.proof;
   }
 

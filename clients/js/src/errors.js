@@ -102,6 +102,12 @@ export class UnprovedError extends BlockDbError {
   name = "UnprovedError";
   /** The proof as the server has sent it, or an empty text. @readonly */
   evidence;
+  /**
+   * Set if an entry is proved and its value is missing. Only "erased" is proved by the ledger.
+   *
+   * @type {"erased" | "withheld" | undefined}
+   */
+  state;
 
   /**
    * @param {string} message
@@ -162,6 +168,21 @@ export class LedgerConflictError extends UnprovedError {
     this.received = received.note;
     this.convicted = convicted;
   }
+}
+
+/**
+ * The error of a call that needs the value of a proved entry, and has none.
+ *
+ * @param {Partial<import("./entry.js").Entry>} entry
+ */
+export function missingValue({ sequence, state, proof }) {
+  const why =
+    state === "erased"
+      ? "the ledger records that its value was erased"
+      : "the server withholds its value and proves no erasure; the caller may lack the right to read it";
+  const error = new UnprovedError(`entry ${sequence} is proved, but ${why}`, proof?.receipt ?? proof?.state);
+  error.state = state === "erased" ? state : "withheld";
+  return error;
 }
 
 /**

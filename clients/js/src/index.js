@@ -9,6 +9,7 @@ export {
   UnprovedError,
   UnreachableError,
 } from "./errors.js";
+export { search } from "./find/search.js";
 export { quote } from "./reads.js";
 
 /**
@@ -22,7 +23,10 @@ export { quote } from "./reads.js";
  * @typedef {import("./types.js").Commit} Commit
  * @typedef {import("./types.js").Condition} Condition
  * @typedef {import("./entry.js").Entry} Entry
+ * @typedef {import("./types.js").EvidenceFile} EvidenceFile
+ * @typedef {import("./types.js").EvidenceOptions} EvidenceOptions
  * @typedef {import("./types.js").FindOptions} FindOptions
+ * @typedef {import("./types.js").Gap} Gap
  * @typedef {import("./types.js").GetOptions} GetOptions
  * @typedef {import("./types.js").Group} Group
  * @typedef {import("./types.js").GroupOptions} GroupOptions
@@ -35,6 +39,7 @@ export { quote } from "./reads.js";
  * @typedef {import("./types.js").ReadOptions} ReadOptions
  * @typedef {import("./types.js").RequestOptions} RequestOptions
  * @typedef {import("./types.js").ScanOptions} ScanOptions
+ * @typedef {import("./types.js").SearchOptions} SearchOptions
  * @typedef {import("./types.js").Table} Table
  * @typedef {import("./types.js").TransactOptions} TransactOptions
  * @typedef {import("./types.js").Transaction} Transaction

@@ -126,6 +126,24 @@ export interface Group {
   values: Record<string, string | boolean | null>;
 }
 
+/** What `search` does. The texts are those of `find` and `groups`. */
+export type SearchOptions = Pick<FindOptions, "where" | "order"> &
+  Pick<GroupOptions, "groupBy" | "sum" | "min" | "max">;
+
+/** In how many entries a field was missing or null, and in how many it had another type or form. */
+export interface Gap {
+  field: string;
+  missing: number;
+  unreadable: number;
+}
+
+export interface SearchResult<E> {
+  /** All that meet the condition, in the order that was asked for, and then by key. */
+  entries: E[];
+  groups: Group[];
+  gaps: Gap[];
+}
+
 export interface Page<T> {
   items: T[];
   cursor?: string;
@@ -257,6 +275,23 @@ export interface Bundle {
   /** Anybody can check this text with the public keys. */
   json: string;
   writes: { table: string; key: Uint8Array; deleted: boolean; ledgerId: string; sequence: number; height: number }[];
+}
+
+export interface EvidenceOptions extends CallOptions {
+  /** Default: "default". */
+  table?: string;
+  key?: Bytes;
+  prefix?: Bytes;
+  /** Leaves out the proof that nothing is missing, so that the file shows no key of another record. */
+  withoutCompleteness?: boolean;
+}
+
+export interface EvidenceFile {
+  html: string;
+  /** Whether it proves that no record and no revision is missing. */
+  complete: boolean;
+  /** The keys of other records that this proof shows. Of some it shows only the beginning. */
+  revealedKeys: { key: Uint8Array; whole: boolean }[];
 }
 
 /** What a refusal says. */

@@ -1,0 +1,109 @@
+// Decides whether a value meets conditions, and where it belongs in an order.
+
+import { nodesOf } from "./fields.js";
+import { parseOrder, parseWhere } from "./parser.js";
+import { BEHIND, encodeNode, inverted, TEXT } from "./values.js";
+
+/**
+ * @import { Contains, Field, Range, Test } from "./parser.js"
+ * @typedef {{encoded: string, text: string}} Value
+ */
+
+// As in SQL, a comparison with a missing value is unknown. With this order, "and" is the minimum and "or" the maximum.
+const [FALSE, UNKNOWN, TRUE] = [0, 1, 2];
+
+/** The fields of one entry. */
+export class Row {
+  #nodes;
+
+  /** @param {Uint8Array | null} value */
+  constructor(value) {
+    this.#nodes = value ? nodesOf(value) : [];
+  }
+
+  /**
+   * What a field has, without nulls. An array stands for its elements.
+   *
+   * @param {Field} field
+   */
+  nodesIn({ path }) {
+    return this.#nodes.filter(({ field, type }) => field === path && type !== "null" && type !== "array");
+  }
+
+  /**
+   * Those of them that can be read.
+   *
+   * @param {Field} field
+   * @returns {Value[]}
+   */
+  valuesIn(field) {
+    return this.nodesIn(field).flatMap((node) => {
+      const encoded = encodeNode(node, field.as);
+      return encoded === undefined ? [] : { encoded, text: node.text };
+    });
+  }
+}
+
+/** @type {(test: Range | Contains) => string} */
+const typeOf = (test) => (test.kind === "range" ? test.from[0] : TEXT);
+
+/** @type {(test: Range | Contains, value: Value) => boolean} */
+const holds = (test, { encoded, text }) =>
+  test.kind === "range" ? test.from <= encoded && encoded < test.to : text.includes(test.part);
+
+/** @type {(test: Test) => (Range | Contains)[]} */
+const comparisonsIn = (test) => ("tests" in test ? test.tests.flatMap(comparisonsIn) : [test]);
+
+/** @type {(test: Test, row: Row) => number} */
+function truthOf(test, row) {
+  if ("tests" in test) {
+    const parts = test.tests.map((part) => truthOf(part, row));
+    return test.kind === "not" ? TRUE - parts[0] : test.kind === "and" ? Math.min(...parts) : Math.max(...parts);
+  }
+  const values = row.valuesIn(test.field).filter(({ encoded }) => encoded[0] === typeOf(test));
+  return values.length === 0 ? UNKNOWN : values.some((value) => holds(test, value)) ? TRUE : FALSE;
+}
+
+export class Matcher {
+  #ranges;
+  #tests;
+  #order;
+  /**
+   * The fields that it reads, each with the types that are compared; none if it only sorts.
+   *
+   * @type {Map<string, {field: Field, types: string}>}
+   */
+  uses = new Map();
+
+  /** @param {{where?: string, order?: string}} query */
+  constructor({ where = "", order = "" }) {
+    const { ranges, rest } = parseWhere(where);
+    this.#ranges = ranges;
+    this.#tests = [...ranges.values(), ...rest];
+    this.#order = parseOrder(order);
+    for (const use of [...this.#tests.flatMap(comparisonsIn), ...this.#order]) {
+      const { field } = use;
+      const types = (this.uses.get(field.name)?.types ?? "") + ("kind" in use ? typeOf(use) : "");
+      this.uses.set(field.name, { field, types });
+    }
+  }
+
+  /** @param {Row} row */
+  matches(row) {
+    return this.#tests.every((test) => truthOf(test, row) === TRUE);
+  }
+
+  /**
+   * A string that is greater the later a row comes. It is `BEHIND` if the row lacks a field of the order.
+   *
+   * @param {Row} row
+   */
+  placeOf(row) {
+    const places = this.#order.map(({ field, descending }) => {
+      const range = this.#ranges.get(field.name);
+      const values = row.valuesIn(field).filter((value) => !range || holds(range, value));
+      return values.map(({ encoded }) => (descending ? inverted(encoded) : encoded)).sort()[0];
+    });
+    return places.every(Boolean) ? places.join("") : BEHIND;
+  }
+}

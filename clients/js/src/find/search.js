@@ -1,0 +1,184 @@
+// Filters, sorts and adds up entries in this process, with the results of the server's find.
+
+import { compare } from "../codec.js";
+import { missingValue } from "../errors.js";
+import { Matcher, Row } from "./matcher.js";
+import { parseColumns } from "./parser.js";
+import { formatTime, parseFieldTime } from "./times.js";
+import { BEHIND, BOOLEAN, bounded, decimalIn, encodeText, formatDecimal, NUMBER, plus, TIME } from "./values.js";
+
+/**
+ * @import { Entry } from "../entry.js"
+ * @import { Gap, Group, SearchOptions, SearchResult } from "../types.js"
+ * @import { Column, Field } from "./parser.js"
+ * @import { Decimal } from "./values.js"
+ * @typedef {{encoded: string, shown: string | boolean, number?: Decimal}} Cell a value of a column
+ */
+
+/** A longer value is in no sum and names no group. */
+const ENCODED_LENGTH_MAX = 1000;
+
+/** @type {Record<string, RegExp>} What a period leaves out of a time. */
+const WITHIN_PERIOD = { ":day": /T.*/, ":month": /-\d\dT.*/, ":year": /-\d\d-\d\dT.*/ };
+
+/** @type {(one: string, other: string) => number} */
+const byText = (one, other) => Number(one > other) - Number(one < other);
+
+/**
+ * @param {Column} column
+ * @param {import("./matcher.js").Value} value
+ * @returns {Cell | undefined} undefined if the column cannot use the value
+ */
+function cellOf({ role, period }, { encoded, text }) {
+  if (encoded[0] === NUMBER) {
+    const number = bounded(/** @type {Decimal} */ (decimalIn(text)));
+    const shown = number ? formatDecimal(number) : "";
+    return (
+      number && { encoded, number, shown: role === "group" ? shown.replace(/\.0+$|(\.\d*[1-9])0+$/, "$1") : shown }
+    );
+  }
+  if (role === "sum" || encoded.length > ENCODED_LENGTH_MAX) {
+    return undefined;
+  }
+  if (encoded[0] === TIME && role === "group") {
+    const time = formatTime(/** @type {bigint} */ (parseFieldTime(text)));
+    const shown = period ? time.replace(WITHIN_PERIOD[period], "") : time;
+    return { encoded: period ? encodeText(shown) : encoded, shown };
+  }
+  return { encoded, shown: encoded[0] === BOOLEAN ? text === "true" : text };
+}
+
+/** @type {(column: Column, before: Cell | undefined, cell: Cell | undefined) => Cell | undefined} */
+function combined({ role }, before, cell) {
+  if (!before || !cell || role === "group") {
+    return before ?? cell;
+  }
+  if (role === "sum" && before.number && cell.number) {
+    const number = plus(before.number, cell.number);
+    return { encoded: NUMBER, number, shown: formatDecimal(number) };
+  }
+  return (role === "min" ? cell.encoded < before.encoded : cell.encoded > before.encoded) ? cell : before;
+}
+
+/** Counts the entries in which one use of a field finds nothing, or something that it cannot use. */
+class GapCounter {
+  /** @param {Field} field */
+  constructor(field) {
+    /** @type {Gap} */
+    this.gap = { field: field.name, missing: 0, unreadable: 0 };
+    this.field = field;
+  }
+
+  /**
+   * @param {Row} row
+   * @param {boolean} usable
+   */
+  count(row, usable) {
+    if (!usable) {
+      this.gap[row.nodesIn(this.field).length === 0 ? "missing" : "unreadable"]++;
+    }
+  }
+}
+
+class Groups {
+  /** @type {Map<string, {count: number, cells: (Cell | undefined)[]}>} by their places in the order */
+  #groups = new Map();
+  #columns;
+
+  /** @param {SearchOptions} options */
+  constructor({ groupBy = "", sum = "", min = "", max = "" }) {
+    this.#columns = [
+      ...parseColumns("group", groupBy),
+      ...parseColumns("sum", sum),
+      ...parseColumns("min", min),
+      ...parseColumns("max", max),
+    ];
+    this.counters = this.#columns.map(({ field }) => new GapCounter(field));
+    if (this.#columns.length > 0 && this.#columns[0].role !== "group") {
+      this.#groups.set("", { count: 0, cells: [] }); // As in SQL, a sum of nothing is an answer too.
+    }
+  }
+
+  /**
+   * What a row brings to each column. That also counts its gaps.
+   *
+   * @param {Row} row
+   */
+  cellsOf(row) {
+    return this.#columns.map((column, i) => {
+      const all = row.valuesIn(column.field).map((value) => cellOf(column, value));
+      // A row is in one group, or the sums of the groups would count it twice.
+      const unique = column.role !== "group" || all.every((cell) => cell?.encoded === all[0]?.encoded);
+      const used = unique ? all.filter(Boolean) : [];
+      this.counters[i].count(row, used.length > 0 && used.length === row.nodesIn(column.field).length);
+      return used.reduce((before, cell) => combined(column, before, cell), undefined);
+    });
+  }
+
+  /** @param {Row} row */
+  add(row) {
+    const cells = this.cellsOf(row);
+    const place = this.#columns.map(({ role }, i) => (role === "group" ? (cells[i]?.encoded ?? BEHIND) : "")).join("");
+    const before = this.#groups.get(place);
+    this.#groups.set(place, {
+      count: (before?.count ?? 0) + 1,
+      cells: this.#columns.map((column, i) => combined(column, before?.cells[i], cells[i])),
+    });
+  }
+
+  /** @returns {Group[]} */
+  all() {
+    return [...(this.#columns.length > 0 ? this.#groups : [])]
+      .sort(([one], [other]) => byText(one, other))
+      .map(([, { count, cells }]) => ({
+        count,
+        values: Object.fromEntries(this.#columns.map(({ name }, i) => [name, cells[i]?.shown ?? null])),
+      }));
+  }
+}
+
+/**
+ * Filters, sorts and adds up entries in this process, by the rules of `find`. The result is as certain as the entries are: that of
+ * a proved scan is proved. Unlike `find`, it puts entries that lack a field of the order at the end, and drops none.
+ *
+ * It throws a `TypeError` if it cannot read the options, and an `UnprovedError` if a value that it needs is withheld.
+ *
+ * @template {Pick<Entry, "key" | "value"> & Partial<Pick<Entry, "state" | "sequence">>} E
+ * @param {Iterable<E> | AsyncIterable<E>} entries
+ * @param {SearchOptions} [options]
+ * @returns {Promise<SearchResult<E>>}
+ */
+export async function search(entries, options = {}) {
+  const matcher = new Matcher(options);
+  const groups = new Groups(options);
+  const uses = [...matcher.uses.values()].map(({ field, types }) => ({ counter: new GapCounter(field), types }));
+  const counters = [...uses.map(({ counter }) => counter), ...groups.counters];
+  const found = [];
+  for await (const entry of entries) {
+    if (entry.state === "withheld" && counters.length > 0) {
+      throw missingValue(entry);
+    }
+    const row = new Row(entry.value);
+    for (const { counter, types } of uses) {
+      const usable = row.valuesIn(counter.field).some(({ encoded }) => types === "" || types.includes(encoded[0]));
+      counter.count(row, usable);
+    }
+    if (!matcher.matches(row)) {
+      continue;
+    }
+    found.push({ entry, place: matcher.placeOf(row) });
+    if (entry.value) {
+      groups.add(row);
+    } else if (uses.length === 0) {
+      // An erased value is in no group, and it is missing from the sums.
+      groups.cellsOf(row);
+    }
+  }
+  found.sort((one, other) => byText(one.place, other.place) || compare(one.entry.key, other.entry.key));
+  const gaps = counters.map(({ gap }) => gap).filter(({ missing, unreadable }) => missing + unreadable > 0);
+  return {
+    entries: found.map(({ entry }) => entry),
+    groups: groups.all(),
+    gaps: gaps.filter(({ field }, i) => gaps.findIndex((gap) => gap.field === field) === i),
+  };
+}

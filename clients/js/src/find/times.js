@@ -1,0 +1,71 @@
+// Reads and writes times exactly as the server does. `Date.parse` accepts other texts in each browser, so nothing uses it.
+
+export const MICROS_OF_DAY = 86_400_000_000n;
+
+const DATE_LENGTH = "2026-03-31".length;
+const TIME =
+  /^(\d{4}|\+\d{5,10}|-(?!0+-)\d{4,10})-(\d\d)-(\d\d)T(\d\d):(\d\d)(?::(\d\d)(?:\.(\d{0,9}))?)?(?:Z|([+-])(\d\d)(?::([0-5]\d)(?::([0-5]\d))?)?)$/i;
+const OFFSET_SECONDS_MAX = 18 * 3600;
+
+/** The calendar repeats after 400 years, so a `Date` can work out years that it cannot hold. */
+const MICROS_OF_400_YEARS = 146_097n * MICROS_OF_DAY;
+
+/**
+ * Whether a text that `parseFieldTime` reads has no time of the day.
+ *
+ * @param {string} text
+ */
+export const isDate = (text) => text.length === DATE_LENGTH;
+
+/**
+ * The microseconds since the Unix epoch of a time with its zone, such as 2026-06-30T23:59:59+02:00. Undefined for other texts.
+ *
+ * @param {string} text
+ * @returns {bigint | undefined}
+ */
+export function parseTime(text) {
+  const parts = TIME.exec(text);
+  if (!parts) {
+    return undefined;
+  }
+  const [year, month, day, hour, minute, second, , , ...zone] = parts.slice(1).map((part) => Number(part ?? 0));
+  const offset = zone[0] * 3600 + zone[1] * 60 + zone[2];
+  const cycles = Math.floor(year / 400) - 5;
+  const date = new Date(Date.UTC(year - cycles * 400, month - 1, day));
+  if (date.getUTCMonth() !== month - 1 || hour > 23 || minute > 59 || second > 59 || offset > OFFSET_SECONDS_MAX) {
+    return undefined;
+  }
+  const seconds = date.getTime() / 1000 + hour * 3600 + minute * 60 + second + (parts[8] === "-" ? offset : -offset);
+  const whole = BigInt(cycles) * MICROS_OF_400_YEARS + BigInt(seconds) * 1_000_000n;
+  const micros = whole + BigInt((parts[7] ?? "").padEnd(6, "0").slice(0, 6));
+  return [whole, micros].every((one) => BigInt.asIntN(64, one) === one) ? micros : undefined;
+}
+
+/**
+ * Like `parseTime`, for a field or a condition. A date is its beginning, and a time without a zone is in UTC.
+ *
+ * @param {string} text
+ * @returns {bigint | undefined}
+ */
+export function parseFieldTime(text) {
+  if (isDate(text)) {
+    return parseTime(`${text}T00:00Z`);
+  }
+  const time = text.replaceAll(" ", "T");
+  const hasZone = /z$/i.test(time) || Math.max(time.lastIndexOf("+"), time.lastIndexOf("-")) > DATE_LENGTH;
+  return parseTime(hasZone ? time : `${time}Z`);
+}
+
+/**
+ * A time in UTC, such as 2026-06-30T23:59:59Z.
+ *
+ * @param {bigint} micros
+ */
+export function formatTime(micros) {
+  const rest = ((micros % MICROS_OF_400_YEARS) + MICROS_OF_400_YEARS) % MICROS_OF_400_YEARS;
+  const date = new Date(Number(rest / 1000n));
+  const year = date.getUTCFullYear() + Number((micros - rest) / MICROS_OF_400_YEARS) * 400;
+  const sign = year < 0 ? "-" : year > 9999 ? "+" : "";
+  const fraction = `.${String(rest % 1_000_000n).padStart(6, "0")}`.replace(/\.0{6}$|000$/, "");
+  return `${sign}${String(Math.abs(year)).padStart(4, "0")}${date.toISOString().slice(4, 19)}${fraction}Z`;
+}

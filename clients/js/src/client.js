@@ -14,7 +14,7 @@ import { Writes } from "./writes.js";
 /**
  * @import { Entry } from "./entry.js"
  * @import { Bundle, Bytes, Call, CallOptions, Change, Checkpoint, Commit } from "./types.js"
- * @import { Condition, FindOptions, GetOptions, Group, GroupOptions, ListOptions } from "./types.js"
+ * @import { Condition, EvidenceFile, EvidenceOptions, FindOptions, GetOptions, Group, GroupOptions, ListOptions } from "./types.js"
  * @import { Operation, Options, ProofOptions, PutOptions, ReadOptions, RequestOptions, ScanOptions } from "./types.js"
  * @import { Table, TransactOptions, Transaction, WatchOptions, WriteOptions } from "./types.js"
  */
@@ -248,18 +248,24 @@ export class BlockDb {
   }
 
   /**
-   * The HTML of an evidence file: of the record `key`, of all records with `prefix`, or of the whole table. Its data is
-   * checked with the client's keys and checkpoints.
+   * An evidence file of the record `key`, of all records with `prefix`, or of the whole table. Its data is checked with the
+   * client's keys and checkpoints. Look at `revealedKeys` before you hand it out.
    *
-   * @param {{ table?: string, key?: string | Uint8Array, prefix?: string | Uint8Array, signal?: AbortSignal }} [options]
+   * @param {EvidenceOptions} [options]
+   * @returns {Promise<EvidenceFile>}
+   */
+  async evidenceFile(options = {}) {
+    return fetchEvidence(this.#reads.trust(), options);
+  }
+
+  /**
+   * Only the HTML of `evidenceFile`.
+   *
+   * @param {EvidenceOptions} [options]
    * @returns {Promise<string>}
    */
-  async evidence({ table = "default", key, prefix, signal } = {}) {
-    if (key !== undefined && prefix !== undefined) {
-      throw new TypeError("key cannot be combined with prefix");
-    }
-    const bytes = key !== undefined ? toKey(key) : prefix?.length ? toKey(prefix) : new Uint8Array();
-    return fetchEvidence(this.#reads.trust(), table, key !== undefined, bytes, signal);
+  async evidence(options = {}) {
+    return (await this.evidenceFile(options)).html;
   }
 
   /**

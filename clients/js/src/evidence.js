@@ -1,10 +1,14 @@
+import { toBytes, toKey } from "./codec.js";
 import { UnprovedError } from "./errors.js";
 import { proving } from "./ledger.js";
 import { equal } from "./verifier/bytes.js";
 import { ledgerOf } from "./verifier/checkpoint.js";
 import { checkEvidence } from "./verifier/evidence.js";
 
-/** @import { Trust } from "./trust.js" */
+/**
+ * @import { Trust } from "./trust.js"
+ * @import { EvidenceFile, EvidenceOptions } from "./types.js"
+ */
 
 /** In milliseconds. The server makes thousands of receipts before it answers. */
 const EVIDENCE_TIMEOUT = 120_000;
@@ -13,16 +17,24 @@ const EVIDENCE_TIMEOUT = 120_000;
  * Fetches and checks an evidence file. It must have all remembered blocks.
  *
  * @param {Trust} trust
- * @param {string} table
- * @param {boolean} oneKey
- * @param {Uint8Array} key the key or the prefix
- * @param {AbortSignal} [signal]
+ * @param {EvidenceOptions} options
+ * @returns {Promise<EvidenceFile>}
  */
-export async function fetchEvidence(trust, table, oneKey, key, signal) {
+export async function fetchEvidence(trust, { table = "default", key: one, prefix, withoutCompleteness, signal }) {
+  const oneKey = one !== undefined;
+  if (oneKey && prefix !== undefined) {
+    throw new TypeError("key cannot be combined with prefix");
+  }
+  const key = oneKey ? toKey(one) : toBytes(prefix ?? "", "prefix").slice();
   const ledgers = await trust.ledgers(signal);
   const [{ signers, threshold }] = ledgers;
   const before = await Promise.all(ledgers.map((ledger) => ledger.remembered()));
-  const query = { table, encoding: "base64", [oneKey ? "key" : "prefix"]: key };
+  const query = {
+    table,
+    encoding: "base64",
+    [oneKey ? "key" : "prefix"]: key,
+    without_completeness: withoutCompleteness,
+  };
   const headers = { Accept: "text/html, application/problem+json" };
   const timeout = Math.max(trust.http.timeout, EVIDENCE_TIMEOUT);
   const file = await trust.http.send({ path: "evidence", query, headers, timeout, signal }, String);
@@ -31,6 +43,7 @@ export async function fetchEvidence(trust, table, oneKey, key, signal) {
     proved.table !== table ||
     proved.oneKey !== oneKey ||
     !equal(proved.key, key) ||
+    (withoutCompleteness && proved.parts.some((part) => part.complete)) ||
     proved.foundPage !== proved.page ||
     proved.parts.some(
       ({ head, shard, shards }) => shards !== ledgers.length || ledgerOf(head.origin) !== ledgers[shard].id,
@@ -41,5 +54,5 @@ export async function fetchEvidence(trust, table, oneKey, key, signal) {
   for (const { head, shard } of proved.parts) {
     await ledgers[shard].advance(head, before[shard], signal);
   }
-  return file;
+  return { html: file, complete: proved.complete, revealedKeys: proved.revealedKeys };
 }

@@ -14,6 +14,7 @@ import { hashesOf, mustHave, numberOf, StrictJson } from "./json.js";
 import { shardOf } from "./layout.js";
 import { checkParsed, receiptOf } from "./receipt.js";
 import { must, Refused, Unreadable } from "./refused.js";
+import { keysOutside } from "./search.js";
 import { checkPage, parsePage } from "./state.js";
 
 /**
@@ -144,7 +145,7 @@ async function checkRevision(line, part, signers, threshold) {
 }
 
 /**
- * The proofs of state must find exactly the revisions that have receipts.
+ * The proofs of state must find exactly the revisions that have receipts. Returns their positions and separators.
  *
  * @param {string[]} lines each page, and the proof that its checkpoint continues that of the file
  * @param {Beginning} part
@@ -156,11 +157,13 @@ async function checkCompleteness(lines, { table, oneKey, key, head, shard, shard
   /** @type {import("./state.js").Question} */
   const question = { table, kind: oneKey ? "history" : "prefix", key, histories: true, at: head.size };
   const shown = new Map(revisions.map((revision) => [revision.sequence, hex(revision.key)]));
+  const positions = [];
   let page;
   for (let i = 0; i < lines.length; i += 2) {
     page = await checkPage(parsePage(lines[i]), question, page, signers, threshold);
     await checkGrowth(head, page.checkpoint, parseGrowth(lines[i + 1] ?? ""));
     must(page.shard === shard && page.shards === shards, "the proof of state comes from another shard");
+    positions.push(page.shown);
     for (const found of page.revisions) {
       must(
         shown.get(found.sequence) === hex(found.key),
@@ -171,6 +174,7 @@ async function checkCompleteness(lines, { table, oneKey, key, head, shard, shard
   }
   must(page?.next === null, "the last pages of the proof of state are missing");
   must(shown.size === 0, "the proof of state lacks a revision that has a receipt");
+  return positions.flat();
 }
 
 /**
@@ -261,13 +265,12 @@ async function checkPart(lines, signers, threshold) {
       return [stringOf(fields, "author"), stringOf(fields, "name")];
     }),
   );
-  if (pages.length > 0) {
-    await checkCompleteness(pages, part, revisions, signers, threshold);
-  }
+  const complete = pages.length > 0;
+  const shown = complete ? await checkCompleteness(pages, part, revisions, signers, threshold) : [];
   const anchors = await Promise.all(anchored.map((line) => checkAnchor(line, part.head)));
   const sealedBy = await checkSeal(lines, part.head, signers);
   const fingerprint = await fingerprintOf(sealedBy);
-  return { ...part, signed, revisions, names, complete: pages.length > 0, anchors, sealedBy, fingerprint };
+  return { ...part, signed, revisions, names, complete, shown, anchors, sealedBy, fingerprint };
 }
 
 /**
@@ -302,7 +305,21 @@ export async function checkEvidenceData(data, signers, threshold) {
       ),
     "the parts of the file do not belong together",
   );
-  return { table, oneKey, key, values, made, page, complete: parts.every((part) => part.complete), parts };
+  const revealedKeys = keysOutside(
+    parts.flatMap((part) => part.shown),
+    { oneKey, key },
+  );
+  return {
+    table,
+    oneKey,
+    key,
+    values,
+    made,
+    page,
+    complete: parts.every((part) => part.complete),
+    revealedKeys,
+    parts,
+  };
 }
 
 /**

@@ -56,7 +56,7 @@ export const isLabelAnd = (text, more) => labelIn(text)?.length === text.length 
  *
  * @param {Uint8Array[]} runs the transcripts, the newest run first
  * @param {{low: string, high: string, at: number, history: boolean}} wanted
- * @returns the root that the runs lead to, and the found records by ascending position
+ * @returns the root that the runs lead to, the found records by ascending position, and all positions and separators
  */
 export async function searchRuns(runs, { low, high, at, history }) {
   const atBytes = new Uint8Array(8);
@@ -66,6 +66,8 @@ export async function searchRuns(runs, { low, high, at, history }) {
   const settled = new Set();
   /** @type {Map<string, Uint8Array>} */
   const found = new Map();
+  /** @type {string[]} */
+  const shown = [];
   /** @type {Uint8Array} */
   let rest;
 
@@ -93,6 +95,7 @@ export async function searchRuns(runs, { low, high, at, history }) {
     must(tag === FORK || tag === RECORD, "a run hides a part that the question needs");
     const bytes = take(length);
     const text = binaryOf(bytes);
+    shown.push(text);
     if (tag === FORK) {
       must(from < text && text < to, "a separator is out of place");
       must(forks < FORKS_MAX, "a run is too deep");
@@ -118,5 +121,30 @@ export async function searchRuns(runs, { low, high, at, history }) {
     hashes.set(await search("", TOP, 0), i * HASH_LENGTH);
     must(rest.length === 0, "bytes follow the search in a run: the proof answers another question, or was changed");
   }
-  return { root: await sha256([ROOT], hashes), found: [...found].sort(([one], [other]) => (one < other ? -1 : 1)) };
+  return {
+    root: await sha256([ROOT], hashes),
+    found: [...found].sort(([one], [other]) => (one < other ? -1 : 1)),
+    shown,
+  };
+}
+
+/**
+ * What some positions and separators show of other keys than the chosen ones, in their order. A beginning is left out if
+ * another key has it too.
+ *
+ * @param {string[]} shown
+ * @param {{oneKey: boolean, key: Uint8Array}} chosen a key or a prefix
+ * @returns {{key: Uint8Array, whole: boolean}[]}
+ */
+export function keysOutside(shown, chosen) {
+  const own = binaryOf(chosen.key);
+  /** @type {(one: {key: string, whole: boolean}, other?: string) => boolean} */
+  const mayBe = ({ key, whole }, other) => (whole ? other === key : Boolean(other?.startsWith(key)));
+  return shown
+    .map((text) => text.slice(0, ESCAPED_MAX).split("\0\0"))
+    .map(([key, ...rest]) => ({ key: key.replace(/\0$/, "").replaceAll("\0\xff", "\0"), whole: rest.length > 0 }))
+    .filter((one) => !mayBe(one, own) && (chosen.oneKey || !one.key.startsWith(own)))
+    .sort((one, other) => (one.key === other.key ? +one.whole - +other.whole : one.key < other.key ? -1 : 1))
+    .filter((one, i, all) => !mayBe(one, all[i + 1]?.key))
+    .map(({ key, whole }) => ({ key: bytesOf(key), whole }));
 }

@@ -44,6 +44,7 @@ import { leafHash } from "./tree.js";
  * @typedef {object} ProvedPage
  * @property {Revision[]} revisions also deletions and expired values
  * @property {Uint8Array | null} next where the next page begins; null for the last one of its ledger
+ * @property {string[]} shown the positions and separators in the proof, also of other keys
  * @property {number} at the page shows the state after this many blocks
  * @property {number} rootBlocks the root covers this many blocks. Later ones rest on the signatures alone
  * @property {string} ledgerId
@@ -202,7 +203,7 @@ export async function checkPage({ receipt, next, runs, entries }, question, prev
     !next || (low < high && high < asked.high && isLabelAnd(high, history ? PLACE_LENGTH : 0)),
     "no page of this question can end where this one does",
   );
-  const { root, found } = await searchRuns(runs, { low, high, at, history });
+  const { root, found, shown } = await searchRuns(runs, { low, high, at, history });
   must(
     hex(root) === hash,
     "the runs do not lead to the signed root: the proof answers another question, or was changed",
@@ -213,7 +214,7 @@ export async function checkPage({ receipt, next, runs, entries }, question, prev
   );
   const revisions = await Promise.all(found.map((record, i) => checkRevision(entries[i], record, table)));
   const { header, signed, checkpoint } = stated;
-  return { revisions, next, at, rootBlocks, ledgerId: header.ledgerId, shard, shards, signed, checkpoint };
+  return { revisions, next, shown, at, rootBlocks, ledgerId: header.ledgerId, shard, shards, signed, checkpoint };
 }
 
 /**

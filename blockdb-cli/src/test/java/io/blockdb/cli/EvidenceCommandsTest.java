@@ -46,6 +46,10 @@ class EvidenceCommandsTest {
         says(ExitCode.DONE, "0 revisions", "evidence ff --key-encoding hex -t pay --output FILE");
         says(ExitCode.DONE, "Complete:  NOT proved", "evidence plain --output FILE");
         says(ExitCode.COULD_NOT, "there is no table 'nowhere'", "evidence -t nowhere --output FILE");
+        says(ExitCode.DONE, "in part:\n               03/2…\n", "evidence 04/1 -t pay --output FILE");
+        String without = "evidence 04/1 -t pay --output FILE --without-completeness";
+        says(ExitCode.DONE, "Reveals:   no key of another record", without);
+        says(ExitCode.DONE, "Complete:  NOT proved", CHECK);
         says(ExitCode.DONE, "Complete:  proved", "evidence --prefix 03/ -t pay --output FILE");
         says(ExitCode.DONE, "Page:      the one that this release writes", CHECK);
         return says(ExitCode.DONE, "The evidence is valid", CHECK + " -o jsonl").out();

@@ -29,6 +29,7 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
      * @param revisions in the order of the ledger
      * @param names the names of authors by their ids. Only the seal vouches for them
      * @param complete whether proofs of state show that no revision is missing. Otherwise only the seal says so
+     * @param shownKeys the keys in those proofs
      * @param anchors checkpoints that the ledger continues
      * @param sealedBy the key that has signed all of the part
      */
@@ -37,6 +38,7 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
             List<Revision> revisions,
             Map<String, String> names,
             boolean complete,
+            List<RevealedKey> shownKeys,
             List<Anchor> anchors,
             VerifierKey sealedBy) {}
 
@@ -81,6 +83,13 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
     /** Whether it is proved that nothing is missing. */
     public boolean complete() {
         return parts.stream().allMatch(Part::complete);
+    }
+
+    /** What the proofs of completeness show of the keys of other records. */
+    public List<RevealedKey> revealedKeys() {
+        return RevealedKey.outside(
+                selection,
+                parts.stream().flatMap(part -> part.shownKeys().stream()).toList());
     }
 
     /** The revisions of all parts by key, and for each key the oldest first. */

@@ -21,6 +21,7 @@ import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateSearch;
 import io.blockdb.proof.StateVerifier;
 import io.blockdb.proof.VerifierKey;
 import java.security.MessageDigest;
@@ -142,14 +143,12 @@ final class EvidencePartChecker {
             end(json);
         }
         boolean complete = isNext("state");
-        if (complete) {
-            completeness(revisions);
-        }
+        List<RevealedKey> shownKeys = complete ? completeness(revisions) : List.of();
         List<Evidence.Anchor> anchors = new ArrayList<>();
         while (isNext("anchor")) {
             anchors.add(anchor(new JsonReader(take())));
         }
-        return new Evidence.Part(beginning, revisions, names, complete, anchors, seal());
+        return new Evidence.Part(beginning, revisions, names, complete, shownKeys, anchors, seal());
     }
 
     private boolean isOfThisShard(byte[] key) {
@@ -197,11 +196,13 @@ final class EvidencePartChecker {
         return entry;
     }
 
-    /** The proofs of state must find exactly the revisions that have receipts. */
-    private void completeness(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
+    /** The proofs of state must find exactly the revisions that have receipts. Returns the keys in them. */
+    private List<RevealedKey> completeness(List<Evidence.Revision> revisions)
+            throws MalformedException, ProofException {
         Map<Long, byte[]> shown = new HashMap<>();
         revisions.forEach(
                 each -> shown.put(each.entry().sequence(), each.entry().key()));
+        List<RevealedKey> keys = new ArrayList<>();
         StateQuestion question;
         try {
             question = selection.question(head.treeSize());
@@ -210,7 +211,9 @@ final class EvidencePartChecker {
         }
         while (question != null) {
             require(isNext("state"), "the last pages of the proof of state are missing");
-            ProvedState page = StateVerifier.verify(StateProof.parse(take().getBytes(UTF_8)), question, keyring);
+            StateProof proof = StateProof.parse(take().getBytes(UTF_8));
+            ProvedState page = StateVerifier.verify(proof, question, keyring);
+            StateSearch.shownBy(proof, question, head.treeSize()).forEach(text -> keys.add(RevealedKey.in(text)));
             GrowthProof.parse(take().getBytes(UTF_8)).verify(head, page.checkpoint());
             require(
                     page.root().shard() == beginning.shard() && page.root().shards() == beginning.shards(),
@@ -223,6 +226,7 @@ final class EvidencePartChecker {
             question = page.nextQuestion().orElse(null);
         }
         require(shown.isEmpty(), "the proof of state lacks a revision that has a receipt");
+        return keys;
     }
 
     private Evidence.Anchor anchor(JsonReader json) throws MalformedException, ProofException {

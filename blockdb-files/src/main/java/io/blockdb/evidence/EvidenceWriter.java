@@ -90,9 +90,11 @@ public final class EvidenceWriter {
      * @param anchors what the anchors had accepted before that was signed
      * @param page the {@link EvidencePage#hash} of the page that will contain the part
      * @param made when the file was begun, in microseconds. It tells its parts from those of other files
+     * @param complete whether a proved table gets the proof that nothing is missing, which shows keys of other records
      * @throws StoreException if the part is too large, or an anchor contradicts the ledger
      */
-    public byte[] write(Checkpoint head, List<AnchoredCheckpoint> anchors, Hash page, long made) throws IOException {
+    public byte[] write(Checkpoint head, List<AnchoredCheckpoint> anchors, Hash page, long made, boolean complete)
+            throws IOException {
         Snapshot state = db.snapshotAt(head.treeSize() - 1);
         int most = bytesMax / REVISION_BYTES_MIN;
         List<Long> sequences = state.sequences(selection.table(), selection.range(), most + 1);
@@ -104,7 +106,7 @@ public final class EvidenceWriter {
             revision(db.receipt(sequence, head), state, head);
         }
         names();
-        if (state.isProved(selection.table())) {
+        if (complete && state.isProved(selection.table())) {
             completeness(head);
         }
         for (AnchoredCheckpoint anchored : anchors) {

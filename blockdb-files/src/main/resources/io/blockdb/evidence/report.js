@@ -86,7 +86,7 @@ function outcomeOf({ complete, values, oneKey, key, parts }, check) {
           : point(
               false,
               "Not proved: that nothing is missing.",
-              `This table gives no such proofs. The server’s signature over this file, its seal, shows that nobody has removed anything since, but the server could have left out a ${what}.`,
+              `This file has no such proof. The server’s signature over this file, its seal, shows that nobody has removed anything since, but the server could have left out a ${what}.`,
             )
       }
       ${values ? nothing : point(false, "No values.", "The maker of this file may audit the table, but not read it.")}

@@ -1,5 +1,6 @@
 package io.blockdb.evidence;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -22,6 +23,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.Signer;
+import io.blockdb.proof.StateProof;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import io.blockdb.testing.Program;
@@ -85,7 +87,7 @@ class EvidenceTest {
             throws IOException {
         EvidenceWriter writer =
                 new EvidenceWriter(() -> db, EvidenceWriter.Cosigners.NONE, selection, rights, bytesMax);
-        return new String(writer.write(head, anchors, PAGE.hash(), 1), UTF_8);
+        return new String(writer.write(head, anchors, PAGE.hash(), 1, true), UTF_8);
     }
 
     private String data(EvidenceSelection selection, EvidenceRights rights) throws IOException {
@@ -167,6 +169,54 @@ class EvidenceTest {
                     assertThrows(StoreException.class, () -> data(may, EvidenceRights.EVERYTHING, head, bytesMax));
             assertEquals(ErrorCode.TOO_LARGE, refused.code());
         }
+    }
+
+    @Test
+    void bothCheckersNameEveryOtherKeyThatTheProofHas() throws Exception {
+        Random random = Seed.random();
+        List<String> keys = new ArrayList<>(List.of("02/1", "04/1", "02/9\0z", "04/" + "x".repeat(300)));
+        random.longs(200).forEach(each -> keys.add("0" + Long.toUnsignedString(each, 36) + "/visit"));
+        WriteBatch batch = new WriteBatch();
+        keys.forEach(key -> batch.put(TABLE, bytes(key), bytes("v")));
+        db.write(batch);
+        db.provedTables().set(TABLE, true, "");
+        String data = data(MARCH, EvidenceRights.EVERYTHING);
+        List<String> named = check(data).revealedKeys().stream()
+                .map(each -> new String(each.key(), UTF_8) + (each.whole() ? "" : "*"))
+                .toList();
+
+        StringBuilder runs = new StringBuilder();
+        for (String page :
+                data.lines().filter(line -> line.startsWith("{\"state\"")).toList()) {
+            StateProof.parse(bytes(page)).runs().forEach(run -> runs.append(new String(run, ISO_8859_1)));
+        }
+        assertEquals(
+                keys.stream()
+                        .filter(key -> runs.indexOf(key.replace("\0", "\0\u00ff") + "\0\0") >= 0)
+                        .sorted()
+                        .toList(),
+                named.stream().filter(key -> !key.endsWith("*")).toList());
+        assertTrue(named.stream().anyMatch(key -> key.endsWith("*")), named::toString);
+        for (String key : named) {
+            assertTrue(keys.stream().anyMatch(real -> real.startsWith(key.replace("*", ""))), key);
+        }
+
+        Process node = new ProcessBuilder(
+                        Program.NODE.require(),
+                        "--input-type=module",
+                        "-e",
+                        """
+                        import { readFileSync } from "node:fs";
+                        import { checkEvidenceData, ownSigners } from "../clients/js/src/verifier/index.js";
+                        const data = readFileSync(process.argv[1], "utf8");
+                        for (const { key, whole } of (await checkEvidenceData(data, await ownSigners(data), 1)).revealedKeys) {
+                          console.log(Buffer.from(key) + (whole ? "" : "*"));
+                        }
+                        """,
+                        Files.writeString(temp.resolve("data"), data).toString())
+                .redirectErrorStream(true)
+                .start();
+        assertEquals(named, node.inputReader().lines().toList());
     }
 
     /** What the owner of the key can do. */

@@ -7,8 +7,10 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -35,6 +37,7 @@ public final class StateSearch {
     private final boolean history;
     private final Set<byte[]> settled = new TreeSet<>(Arrays::compareUnsigned);
     private final NavigableMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
+    private final List<byte[]> shown = new ArrayList<>();
     private boolean doubled;
 
     /** A subtree of a run. */
@@ -64,6 +67,15 @@ public final class StateSearch {
         this.high = next == null ? question.high() : next;
         this.at = at;
         this.history = question.wantsEveryRevision();
+    }
+
+    /** The positions and separators that a page shows, also those outside of its question. */
+    public static List<byte[]> shownBy(StateProof page, StateQuestion question, long at) throws ProofException {
+        StateSearch search = new StateSearch(question, page.next(), at);
+        for (byte[] run : page.runs()) {
+            byte[] unused = search.replay(run);
+        }
+        return search.shown;
     }
 
     /** The entry hashes of the found records, by position. */
@@ -109,6 +121,7 @@ public final class StateSearch {
         }
         byte[] head = take(rest, 2);
         byte[] text = take(rest, head[1] & 0xff);
+        shown.add(text);
         if (head[0] == StateTree.NODE) {
             require(
                     compareUnsigned(from, text) < 0 && compareUnsigned(text, to) < 0 && depth < DEPTH_MAX,

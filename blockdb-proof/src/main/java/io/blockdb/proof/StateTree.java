@@ -20,7 +20,7 @@ public final class StateTree {
     public static final int PLACE_LENGTH = 16;
 
     /** A label has at most this many bytes of its escaped key. */
-    static final int ESCAPED_MAX = 200;
+    public static final int ESCAPED_MAX = 200;
 
     /** The longest position, in bytes. */
     public static final int POSITION_MAX = ESCAPED_MAX + Hash.LENGTH + PLACE_LENGTH;

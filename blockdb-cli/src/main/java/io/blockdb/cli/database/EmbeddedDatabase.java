@@ -200,12 +200,12 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     }
 
     /** An evidence file, with what a server's anchors have left in the data directory. */
-    public byte[] evidence(Path directory, EvidenceSelection selection) throws IOException {
+    public byte[] evidence(Path directory, EvidenceSelection selection, boolean complete) throws IOException {
         SingleShardGuard.refuse(db, "make an evidence file");
         if (tables().stream().noneMatch(table -> table.name().equals(selection.table()))) {
             throw new StoreException(ErrorCode.NOT_FOUND, "there is no table '" + selection.table() + "'");
         }
-        if (db.provedTables().isProved(selection.table())) {
+        if (complete && db.provedTables().isProved(selection.table())) {
             db.provedTables().build(selection.table(), (done, total) -> {});
         }
         Checkpoint head = db.checkpoint();
@@ -220,7 +220,8 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
                         head,
                         AnchorFiles.of(directory, head.origin().ledgerId()).newest(),
                         page.hash(),
-                        db.snapshot().timeMicros());
+                        db.snapshot().timeMicros(),
+                        complete);
         return page.around(List.of(part));
     }
 

@@ -11,14 +11,17 @@ import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceSelection;
+import io.blockdb.evidence.RevealedKey;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,8 +37,9 @@ import picocli.CommandLine.Parameters;
             "",
             "The HTML file has the records, every revision, the proofs, the anchors and a verifier. It opens",
             "offline. Give a KEY, a --prefix, or only a --table. Of a proved table it also proves that nothing",
-            "is missing. It holds up to 16 MiB. 'check-evidence' checks it with a key from elsewhere. The file",
-            "needs a new signature, so a directory is opened for writing; while a server has it, use --url.",
+            "is missing. That proof shows the keys of some other records, and the command lists them. The file",
+            "holds up to 16 MiB. 'check-evidence' checks it with a key from elsewhere. The file needs a new",
+            "signature, so a directory is opened for writing; while a server has it, use --url.",
             "",
             "Examples:",
             "  blockdb-cli evidence invoice-17 --output invoice-17.html",
@@ -54,6 +58,11 @@ public final class EvidenceCommand extends BaseCommand {
             description = "How KEY and --prefix are written: text (default), base64 or hex.")
     private @Nullable Encoding encoding;
 
+    @Option(
+            names = "--without-completeness",
+            description = "Leave out the proof that nothing is missing, which shows the keys of some other records.")
+    private boolean withoutCompleteness;
+
     @Mixin
     private TableOption table;
 
@@ -71,21 +80,36 @@ public final class EvidenceCommand extends BaseCommand {
         DatabaseProvider source = database();
         byte[] bytes = source.signing(db -> {
             if (db instanceof RemoteDatabase server) {
-                return server.execute(ProofCalls.evidence(selection.table(), selection.oneKey(), selection.key()));
+                return server.execute(ProofCalls.evidence(
+                        selection.table(), selection.oneKey(), selection.key(), !withoutCompleteness));
             }
             if (db instanceof EmbeddedDatabase embedded) {
-                return embedded.evidence(Objects.requireNonNull(source.directory()), selection);
+                return embedded.evidence(Objects.requireNonNull(source.directory()), selection, !withoutCompleteness);
             }
             throw new UsageException("evidence does not work in a transaction: commit or roll back first");
         });
-        EvidenceRows made = new EvidenceRows(checked(bytes, selection));
+        Evidence evidence = checked(bytes, selection);
+        EvidenceRows made = new EvidenceRows(evidence);
         ReceiptFile.write(file, bytes);
         out().line("Wrote " + Text.printable(file.toString()) + " (" + Sizes.format(bytes.length) + "): "
                 + made.contents());
         for (String line : made.details()) {
             out().line("  " + line);
         }
+        printRevealed(evidence.revealedKeys());
         return ExitCode.DONE;
+    }
+
+    private void printRevealed(List<RevealedKey> keys) throws IOException {
+        if (keys.isEmpty()) {
+            out().line("  Reveals:   no key of another record");
+            return;
+        }
+        out().line("  Reveals:   " + CountFormat.format(keys.size(), "key") + " of other records, wholly or in part:");
+        for (RevealedKey each : keys) {
+            out().line("               " + Text.shown(each.key()) + (each.whole() ? "" : "…"));
+        }
+        out().line("If the recipient must not see these keys, make the file again with --without-completeness.");
     }
 
     private EvidenceSelection selection() {
@@ -105,11 +129,12 @@ public final class EvidenceCommand extends BaseCommand {
     }
 
     /** Nobody should learn in court that the file was broken from the start. */
-    private static Evidence checked(byte[] bytes, EvidenceSelection selection) throws IOException {
+    private Evidence checked(byte[] bytes, EvidenceSelection selection) throws IOException {
         try {
             EvidencePage.ParsedPage opened = EvidencePage.open(bytes);
             Evidence evidence = EvidenceChecker.checkWithOwnKeys(opened.data());
             if (!evidence.selection().isSame(selection)
+                    || (withoutCompleteness && evidence.parts().stream().anyMatch(Evidence.Part::complete))
                     || !opened.page().equals(evidence.parts().get(0).beginning().page())) {
                 throw new IOException("the answer is not the evidence file that was asked for; nothing was written");
             }

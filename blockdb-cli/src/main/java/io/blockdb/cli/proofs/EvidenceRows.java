@@ -92,7 +92,7 @@ record EvidenceRows(Evidence evidence) {
         lines.add(
                 evidence.complete()
                         ? "Complete:  proved. No record and no revision is missing"
-                        : "Complete:  NOT proved, because the table is not a proved one. Only the seal says so");
+                        : "Complete:  NOT proved, because the file has no such proof. Only the seal says so");
         if (!evidence.parts().get(0).beginning().values()) {
             lines.add("Values:    withheld, because the maker of the file may only audit");
         }

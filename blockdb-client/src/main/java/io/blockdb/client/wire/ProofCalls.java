@@ -89,11 +89,12 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
     }
 
     /** The evidence file of one key, or of all keys with a prefix. */
-    public static ApiCall<byte[]> evidence(TableName table, boolean oneKey, byte[] key) {
+    public static ApiCall<byte[]> evidence(TableName table, boolean oneKey, byte[] key, boolean complete) {
         ApiRequest request = ApiRequest.get("/api/v1/evidence")
                 .with("encoding", "base64")
                 .with("table", table)
-                .with(oneKey ? "key" : "prefix", key);
+                .with(oneKey ? "key" : "prefix", key)
+                .with("without_completeness", complete ? null : "true");
         return ApiCall.of(
                 request.accepting("text/html, application/problem+json").slow(), ApiResponse::body);
     }

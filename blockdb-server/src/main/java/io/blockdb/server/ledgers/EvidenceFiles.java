@@ -6,6 +6,7 @@ import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceRights;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
+import io.blockdb.raft.ShardService;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
@@ -46,17 +47,26 @@ public final class EvidenceFiles {
         /** As {@link EvidenceWriter#write}, with every write that the ledger has acknowledged. */
         byte[] part(EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
                 throws IOException;
+
+        /** The same without the proof that nothing is missing. A member of release 0.1.0 refuses the call. */
+        byte[] partWithoutCompleteness(
+                EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
+                throws IOException;
     }
 
     EvidenceFiles(Node node, AnchorScheduler anchors) {
         NodeShards shards = node.shards();
         this.node = node;
         this.anchors = anchors;
-        this.holders = shards == null ? null : shards.offer(PartWriter.class, PATIENCE, this::local);
+        this.holders = shards == null ? null : shards.offer(PartWriter.class, PATIENCE, LocalPartWriter::new);
     }
 
-    /** The file with as much as the caller may see. */
-    public byte[] make(AccessGuard guard, EvidenceSelection selection) throws IOException {
+    /**
+     * The file with as much as the caller may see.
+     *
+     * @param complete whether a proved table gets the proof that nothing is missing
+     */
+    public byte[] make(AccessGuard guard, EvidenceSelection selection, boolean complete) throws IOException {
         EvidenceRights rights = visibility(guard.now(), selection);
         EvidencePage page = EvidencePage.current();
         String hash = page.hash().toString();
@@ -67,11 +77,13 @@ public final class EvidenceFiles {
             if (only < 0 || only == shard) {
                 int left = EvidenceWriter.BYTES_MAX
                         - parts.stream().mapToInt(part -> part.length).sum();
+                ShardService.Call<PartWriter, byte[]> write = holder -> complete
+                        ? holder.part(selection, rights, hash, made, left)
+                        : holder.partWithoutCompleteness(selection, rights, hash, made, left);
                 parts.add(
                         holders == null
-                                ? local(0).part(selection, rights, hash, made, left)
-                                : holders.service()
-                                        .call(shard, holder -> holder.part(selection, rights, hash, made, left)));
+                                ? write.on(new LocalPartWriter(0))
+                                : holders.service().call(shard, write));
             }
         }
         if (!rights.equals(visibility(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), selection))) {
@@ -88,19 +100,45 @@ public final class EvidenceFiles {
         return new EvidenceRights(caller.mayRead(selection.table()), caller.mayAudit(), caller.id());
     }
 
-    private PartWriter local(int shard) {
-        return (selection, rights, page, made, bytesMax) -> {
+    private final class LocalPartWriter implements PartWriter {
+        private final int shard;
+
+        LocalPartWriter(int shard) {
+            this.shard = shard;
+        }
+
+        @Override
+        public byte[] part(EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
+                throws IOException {
+            return write(selection, rights, page, made, bytesMax, true);
+        }
+
+        @Override
+        public byte[] partWithoutCompleteness(
+                EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
+                throws IOException {
+            return write(selection, rights, page, made, bytesMax, false);
+        }
+
+        private byte[] write(
+                EvidenceSelection selection,
+                EvidenceRights rights,
+                String page,
+                long made,
+                int bytesMax,
+                boolean complete)
+                throws IOException {
             awaitTurn();
             try {
                 Node ledger = node.ledger(shard);
                 List<AnchoredCheckpoint> anchored = anchors.newest(shard);
                 new LedgerProver(ledger, node.shards(), true).awaitEntries(selection.table());
                 return new EvidenceWriter(ledger, ledger::cosigned, selection, rights, bytesMax)
-                        .write(ledger.cosignedCheckpoint(), anchored, Hash.parse(page), made);
+                        .write(ledger.cosignedCheckpoint(), anchored, Hash.parse(page), made, complete);
             } finally {
                 turn.release();
             }
-        };
+        }
     }
 
     private void awaitTurn() throws InterruptedIOException {

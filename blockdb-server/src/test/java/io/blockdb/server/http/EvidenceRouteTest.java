@@ -95,6 +95,9 @@ class EvidenceRouteTest {
                 assertEquals(!caller.equals(as.reader), data.contains("_erasures"));
             }
         }
+        String without = data(server, "t&without_completeness=true", as.reader);
+        assertEquals(2, EvidenceChecker.checkWithOwnKeys(without).revisions().size());
+        assertFalse(without.contains("{\"state\""));
         assertEquals(403, server.get(PATH + "t", as.stranger).status());
         assertEquals(403, server.get(PATH + "nowhere", as.stranger).status());
         assertEquals(400, server.get(PATH + "_credentials", as.admin).status());

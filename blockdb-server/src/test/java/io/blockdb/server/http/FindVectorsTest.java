@@ -67,7 +67,8 @@ class FindVectorsTest {
                         Program.NODE.require(), "src/test/js/find_test.mjs", VECTORS.toString(), file.toString())
                 .redirectErrorStream(true)
                 .start();
-        int all = queries.size() + JSON.readTree(VECTORS.toFile()).get("queries").size();
+        int all =
+                queries.size() + JSON.readTree(VECTORS.toFile()).get("queries").size();
         assertEquals(all + " queries agree\n", new String(node.getInputStream().readAllBytes(), UTF_8));
     }
 
@@ -77,7 +78,10 @@ class FindVectorsTest {
             db.createTable(TABLE, TablePolicy.VERSIONED, true);
             WriteBatch batch = new WriteBatch();
             for (Map.Entry<String, JsonNode> record : cases.get("records").properties()) {
-                batch.put(TABLE, record.getKey().getBytes(UTF_8), record.getValue().asText().getBytes(UTF_8));
+                batch.put(
+                        TABLE,
+                        record.getKey().getBytes(UTF_8),
+                        record.getValue().asText().getBytes(UTF_8));
             }
             db.write(batch);
             for (Map.Entry<String, JsonNode> record : cases.get("records").properties()) {
@@ -125,8 +129,9 @@ class FindVectorsTest {
         ObjectNode gaps = result.putObject("gaps");
         found.gaps().stream()
                 .filter(gap -> gap.missing() + gap.unreadable() > 0)
-                .forEach(gap ->
-                        gaps.putObject(gap.field()).put("missing", gap.missing()).put("unreadable", gap.unreadable()));
+                .forEach(gap -> gaps.putObject(gap.field())
+                        .put("missing", gap.missing())
+                        .put("unreadable", gap.unreadable()));
         return result;
     }
 
@@ -146,8 +151,10 @@ class FindVectorsTest {
     }
 
     private String number() {
-        return any("|-") + mostly("1|0|2|10|12345678901234567890", "01|+1||" + "9".repeat(101))
-                + mostly("|.5|.50|.0|.001", ".|,5") + mostly("||e1|E-2|e+0", "e100|e-101|e999999999|e0000000001|e");
+        return any("|-")
+                + mostly("1|0|2|10|12345678901234567890", "01|+1||" + "9".repeat(101))
+                + mostly("|.5|.50|.0|.001", ".|,5")
+                + mostly("||e1|E-2|e+0", "e100|e-101|e999999999|e0000000001|e");
     }
 
     private String time() {
@@ -155,9 +162,13 @@ class FindVectorsTest {
                 + mostly("-03-01|-03-31|-02-28|-12-31|-01-01", "-02-29|-04-31|-13-01|-00-10|-03-00|-3-1|/03/01");
         return random.nextInt(4) == 0
                 ? date
-                : date + mostly("T| ", "t|  |_") + mostly("00:00|23:59|10:30", "24:00|10|10:60|1:30")
+                : date
+                        + mostly("T| ", "t|  |_")
+                        + mostly("00:00|23:59|10:30", "24:00|10|10:60|1:30")
                         + mostly("|:00|:59.5|:00.000001|:01.123456789", ":60|:00.|:00,5|.5|:00.1234567891")
-                        + mostly("Z||+00|+01|-01:00|+05:30", "z|+0100|+1|+18:00|+18:01|-00:00|+01:00:30|+01:| UTC|+01:60");
+                        + mostly(
+                                "Z||+00|+01|-01:00|+05:30",
+                                "z|+0100|+1|+18:00|+18:01|-00:00|+01:00:30|+01:| UTC|+01:60");
     }
 
     private String text() {
@@ -204,7 +215,8 @@ class FindVectorsTest {
         return several(
                 2,
                 any(" or | and | AND "),
-                () -> any("|||not ") + (depth < 2 && random.nextInt(4) == 0 ? "(" + condition(depth + 1) + ")" : comparison()));
+                () -> any("|||not ")
+                        + (depth < 2 && random.nextInt(4) == 0 ? "(" + condition(depth + 1) + ")" : comparison()));
     }
 
     private ObjectNode query() {
@@ -213,7 +225,9 @@ class FindVectorsTest {
             query.put("where", condition(0));
         }
         if (random.nextBoolean()) {
-            return random.nextBoolean() ? query : query.put("order", several(2, ", ", () -> field() + any("|:desc|:asc")));
+            return random.nextBoolean()
+                    ? query
+                    : query.put("order", several(2, ", ", () -> field() + any("|:desc|:asc")));
         }
         if (random.nextBoolean()) {
             query.put("group_by", several(2, ",", () -> path() + any("|:number|:time|:day|:month|:year")));

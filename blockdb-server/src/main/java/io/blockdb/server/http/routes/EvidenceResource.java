@@ -45,6 +45,7 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
 
     private void file(Context ctx) throws IOException {
         EvidenceSelection selection = selection(ctx);
+        boolean complete = !HttpArguments.flag(ctx, "without_completeness");
         LedgerTarget all = new LedgerTarget(HttpArguments.guard(ctx), 0, true);
         reading.at(ctx, all, ReadPoint.NOW, now -> {
             // Somebody without rights must not learn which tables exist.
@@ -57,7 +58,7 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
                                 + InputSanitizer.text(selection.table().toString()) + "'");
             }
             RequestMemory.of(ctx).countValue(EvidenceWriter.BYTES_MAX);
-            HttpReplies.bytes(ctx, StaticFile.HTML, files.make(all.guard(), selection));
+            HttpReplies.bytes(ctx, StaticFile.HTML, files.make(all.guard(), selection, complete));
             ctx.header("Content-Disposition", "attachment; filename=\"evidence.html\"");
         });
     }

@@ -1,0 +1,51 @@
+package io.blockdb.evidence;
+
+import io.blockdb.proof.StateTree;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The key of another record that a proof of completeness shows. Such a proof names the neighbors of its records, and the
+ * separators on the way to them.
+ *
+ * @param key the key, or its beginning
+ * @param whole whether it is a whole key
+ */
+public record RevealedKey(byte[] key, boolean whole) {
+    /** Reads the label, or the beginning of a label, with which a position or a separator begins. */
+    static RevealedKey in(byte[] text) {
+        ByteArrayOutputStream key = new ByteArrayOutputStream();
+        int end = Math.min(text.length, StateTree.ESCAPED_MAX);
+        for (int at = 0; at < end; at += text[at] == 0 ? 2 : 1) {
+            if (text[at] == 0 && (at + 1 == end || text[at + 1] == 0)) {
+                return new RevealedKey(key.toByteArray(), at + 1 < end);
+            }
+            key.write(text[at]);
+        }
+        return new RevealedKey(key.toByteArray(), false);
+    }
+
+    /** Those of some keys that say more than the selection and the other keys do, in their order. */
+    static List<RevealedKey> outside(EvidenceSelection selection, List<RevealedKey> shown) {
+        List<RevealedKey> others = new ArrayList<>();
+        for (RevealedKey next : shown.stream()
+                .filter(each -> !selection.range().contains(each.key) && !each.mayBe(selection.key()))
+                .sorted(Comparator.comparing(RevealedKey::key, Arrays::compareUnsigned)
+                        .thenComparing(RevealedKey::whole))
+                .toList()) {
+            if (!others.isEmpty() && others.get(others.size() - 1).mayBe(next.key)) {
+                others.remove(others.size() - 1);
+            }
+            others.add(next);
+        }
+        return others;
+    }
+
+    private boolean mayBe(byte[] other) {
+        int differs = Arrays.mismatch(key, other);
+        return differs < 0 || (!whole && differs == key.length);
+    }
+}

@@ -1,6 +1,8 @@
 """TLS, passwords and tokens, against a real server."""
 
+import socket
 import ssl
+import threading
 from pathlib import Path
 
 import pytest
@@ -35,6 +37,25 @@ def test_wrong_certificates_fail_at_once(copy: Server, server: Server, certifica
     assert not clock.pauses
     with pytest.raises(ValueError, match="https://"):
         Client(server.url, tls=copy.tls)
+
+
+def test_a_handshake_that_is_cut_is_tried_at_the_next_address(clock: Clock) -> None:
+    def cut(listener: socket.socket) -> None:
+        with listener, listener.accept()[0] as connection:
+            reached.append(listener.getsockname()[1])
+            connection.shutdown(socket.SHUT_WR)
+            while connection.recv(4096):
+                pass
+
+    reached: list[int] = []
+    listeners = [socket.create_server(("127.0.0.1", 0)) for _ in range(2)]
+    ports = [listener.getsockname()[1] for listener in listeners]
+    for listener in listeners:
+        threading.Thread(target=cut, args=(listener,), daemon=True).start()
+    urls = [f"https://127.0.0.1:{port}" for port in ports]
+    with Client(urls, retry_for=0.05) as db, pytest.raises(blockdb.ConnectError, match="during the TLS handshake"):
+        db.put("k", "v")
+    assert reached == ports
 
 
 def test_the_server_wants_a_certificate(copy: Server, certificates: Path) -> None:

@@ -6,6 +6,7 @@ import pickle
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from decimal import Decimal
 from typing import Any
 
 import pytest
@@ -127,6 +128,11 @@ def test_find(db: Client, table: str) -> None:
     assert [entry.key for entry in db.find("name = " + blockdb.quote(names[1]), table=table)] == [b"1"]
     with pytest.raises(blockdb.RefusedError, match="InvalidRequest"):
         list(db.find("name = = 1", table=table))
+
+
+def test_json_keeps_decimals_exact() -> None:
+    entry = blockdb.Entry(table="t", key=b"k", value=b"[0.1, 0.2, 12345678901234567.89]", sequence=1)
+    assert sum(entry.json()) == Decimal("12345678901234568.19")
 
 
 def test_threads_share_a_client(db: Client, name: str) -> None:

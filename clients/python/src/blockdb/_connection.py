@@ -44,6 +44,9 @@ class Connection:
             self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             if tls and server.secure:
                 self._socket = tls.wrap_socket(self._socket, server_hostname=server.host)
+        except (ssl.SSLEOFError, ssl.SSLZeroReturnError, ssl.SSLSyscallError) as error:
+            # A balancer does this while its member is down, so another attempt may succeed.
+            raise ConnectError(f"{server.name} has closed the connection during the TLS handshake: {error}") from error
         except ssl.SSLError as error:
             raise TlsError(f"no TLS with {server.name}: {error}. Check the address and the certificates") from error
         except OSError as error:

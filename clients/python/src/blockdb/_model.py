@@ -3,6 +3,7 @@
 import json
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import datetime, timedelta, timezone
+from decimal import Decimal
 from typing import Any, Literal, overload
 
 from ._wire import Fields, given
@@ -51,8 +52,8 @@ class Entry:
         return self.value.decode()
 
     def json(self) -> Any:
-        """The value, parsed as JSON."""
-        return json.loads(self.text)
+        """The value, parsed as JSON. A number with a fraction or an exponent is an exact `Decimal`."""
+        return json.loads(self.text, parse_float=Decimal)
 
 
 @dataclass(frozen=True, kw_only=True)

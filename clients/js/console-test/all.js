@@ -3,5 +3,5 @@
 import "./job.js";
 import "./data.js";
 import "./import.js";
-import "./trust.js";
+import "./lies.js";
 import "./people.js";

@@ -1,4 +1,4 @@
-// Pinned keys, rewritten histories and reports of damage. The conformance kit has the forged records and lists.
+// A server that lies, or has rewritten its history, gets no green mark.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -6,19 +6,86 @@ import { test } from "node:test";
 import { marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
 import { rewritten, single } from "./servers.js";
 
+/**
+ * @typedef {{value: string | null, timestamp: number, author_name: string, kind: string}} Listed
+ * @typedef {{entries: Listed[], revisions: Listed[], count: number}} Answer
+ */
+
+const LIST = "table?table=payments&prefix=acme/2026-03/";
 const RECORD = "record?table=payments&key=acme/2026-03/P-1042";
 
-test("half of a transaction gets no green mark", async (t) => {
-  const server = await single;
-  const page = await tab(t, server, server.token);
-  await page.route("**/api/v1/ledger/batch?*", async (asked) => {
+/** @param {Listed} entry */
+const cheaper = (entry) => Object.assign(entry, { value: btoa(atob(String(entry.value)).replace("480.00", "470.00")) });
+
+/** @type {[string, string, string, (answer: Answer) => unknown, string][]} What, where, the route, the lie, and the marks. */
+const LIES = [
+  ["another amount", LIST, "scan", ({ entries }) => cheaper(entries[0]), "failed"],
+  ["a missing record", LIST, "scan", ({ entries }) => entries.splice(1, 1), "failed"],
+  ["a missing last record", LIST, "scan", ({ entries }) => entries.pop(), "failed"],
+  ["a false erasure", LIST, "scan", ({ entries }) => Object.assign(entries[0], { value: null }), "failed"],
+  ["a sum without a record", LIST + "&sum=amount", "scan", ({ entries }) => entries.shift(), "failed failed"],
+  [
+    "another amount in a search",
+    "table?table=payments&field=amount&test=min&value=9000",
+    "find",
+    ({ entries }) => cheaper(entries[0]),
+    "failed",
+  ],
+  [
+    "another author",
+    RECORD,
+    "history/*",
+    ({ revisions }) => Object.assign(revisions[1], { author_name: "maria" }),
+    "failed",
+  ],
+  ["another time", RECORD, "history/*", ({ revisions }) => revisions[1].timestamp++, "failed"],
+  ["a hidden first value", RECORD, "history/*", ({ revisions }) => revisions.shift(), "failed"],
+  ["a hidden last change", RECORD, "history/*", ({ revisions }) => revisions.pop(), "outdated"],
+];
+
+/**
+ * Changes the real answers of a route.
+ *
+ * @param {import("./browser.js").Page} page
+ * @param {string} route
+ * @param {(answer: Answer) => unknown} change
+ */
+async function lie(page, route, change) {
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+  await page.route(`**/api/v1/${route}?*`, async (asked) => {
     const response = await asked.fetch();
     const json = await response.json();
-    await asked.fulfill({ response, json: { ...json, count: 1, entries: json.entries.slice(0, 1) } });
+    if (response.ok()) {
+      change(json);
+    }
+    await asked.fulfill({ response, json });
+  });
+}
+
+test("a mark is green only if the proof matches the screen", async (t) => {
+  const server = await single;
+  const page = await tab(t, server, server.token);
+  for (const [what, address, route, change, expected] of LIES) {
+    await lie(page, route, change);
+    await visit(page, address);
+    assert.equal(await marks(page), expected, what);
+  }
+
+  await lie(page, "ledger/batch", (answer) => {
+    answer.count = 1;
+    answer.entries.length = 1;
   });
   await visit(page, "record?table=payments&key=acme/2026-06/P-1901");
   await press(page, "Part of a transaction");
-  assert.equal(await marks(page), "failed");
+  assert.equal(await marks(page), "failed", "half of a transaction");
+
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+  const other = await server.admin.requestText("receipt/acme", { query: { table: "customers" } });
+  await page.route("**/api/v1/receipt/*table=payments*", (asked) => asked.fulfill({ body: other }));
+  await visit(page, RECORD);
+  assert.equal(await marks(page, ".mark"), "failed failed failed failed", "the receipt of another record");
+  await page.locator(".mark:not(.alone)").click();
+  await page.getByRole("dialog").getByText("The receipt is for another entry").waitFor();
 });
 
 test("with a pin, the console refuses a rewritten history and another key", async (t) => {

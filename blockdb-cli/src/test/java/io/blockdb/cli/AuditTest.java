@@ -20,6 +20,7 @@ import io.blockdb.testing.StampAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +82,7 @@ class AuditTest {
         key = cli.run("key").out().strip();
         Checkpoint checkpoint = Checkpoint.parse(cli.run("checkpoint").done());
         new AnchorBucket(Buckets.open(url, S3Server.VARIABLES))
-                .put(checkpoint, Instant.now().plusSeconds(3600));
+                .put(checkpoint, Instant.now().plus(Duration.ofDays(365)));
         return checkpoint;
     }
 

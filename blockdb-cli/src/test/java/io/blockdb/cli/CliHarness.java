@@ -53,6 +53,7 @@ final class CliHarness {
     private final Map<String, String> environment = new HashMap<>();
     private byte[] input = new byte[0];
     private String terminals = "";
+    private InstantSource clock = InstantSource.system();
 
     CliHarness(Path directory) {
         this.directory = directory;
@@ -78,6 +79,11 @@ final class CliHarness {
         return this;
     }
 
+    CliHarness clock(InstantSource other) {
+        clock = other;
+        return this;
+    }
+
     CliHarness input(String text) {
         return input(text.getBytes(StandardCharsets.UTF_8));
     }
@@ -96,7 +102,7 @@ final class CliHarness {
 
     int run(OutputStream out, OutputStream err, String... arguments) {
         Streams streams = new Streams(new ByteArrayInputStream(input), out, err, terminals, environment);
-        return new Cli(new CliSession(streams, InstantSource.system())).run(arguments);
+        return new Cli(new CliSession(streams, clock)).run(arguments);
     }
 
     /** Every file below the directory with its hash, to see whether a byte changed. */

@@ -11,8 +11,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -88,15 +86,16 @@ public record AnchorBucket(Bucket bucket) {
             }
             page = page.size() < PAGE ? List.of() : bucket.list(ledger + "/", page.get(PAGE - 1), PAGE);
         }
-        return last == null ? null : read(last, null);
+        LockedCheckpoint found = last == null ? null : read(last, null);
+        return found == null ? null : found.checkpoint();
     }
 
-    /** Every version of every object of a ledger, the smallest checkpoint first. A lock protects a version, not a name. */
-    public List<Bucket.Version> versions(LedgerId ledger) throws IOException {
-        List<Bucket.Version> all = new ArrayList<>();
-        bucket.versions(ledger + "/", all::add);
-        all.sort(Comparator.comparing(Bucket.Version::name));
-        return all;
+    /**
+     * Visits every version of the objects of a ledger, except those named as checkpoints of fewer than {@code size}
+     * blocks. A lock protects a version, not a name.
+     */
+    public void versions(LedgerId ledger, long size, Bucket.Visitor visitor) throws IOException {
+        bucket.versions(ledger + "/", size == 0 ? "" : ledger + "/" + AnchorFiles.name(size), visitor);
     }
 
     /**
@@ -104,12 +103,23 @@ public record AnchorBucket(Bucket bucket) {
      *
      * @param version null for the current one
      */
-    public @Nullable Checkpoint read(String name, @Nullable String version) throws IOException {
-        byte[] note = bucket.get(name, version, NOTE_MAX);
+    public @Nullable LockedCheckpoint read(String name, @Nullable String version) throws IOException {
+        Bucket.Content found = bucket.read(name, version, NOTE_MAX);
         try {
-            return note == null ? null : Checkpoint.parse(note);
+            return found == null || found.bytes() == null
+                    ? null
+                    : new LockedCheckpoint(Checkpoint.parse(found.bytes()), found.lockedUntil());
         } catch (MalformedException e) {
             return null;
         }
     }
+
+    /**
+     * A checkpoint in the bucket.
+     *
+     * @param checkpoint as it is stored
+     * @param lockedUntil as in {@link Bucket.Content}
+     */
+    public record LockedCheckpoint(
+            Checkpoint checkpoint, @Nullable Instant lockedUntil) {}
 }

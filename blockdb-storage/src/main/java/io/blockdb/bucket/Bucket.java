@@ -46,7 +46,18 @@ public interface Bucket {
      * @param limit a larger object is a failure
      * @return null if there is no such object or version
      */
-    byte @Nullable [] get(String name, @Nullable String version, int limit) throws IOException;
+    default byte @Nullable [] get(String name, @Nullable String version, int limit) throws IOException {
+        Content found = read(name, version, limit);
+        if (found != null && found.bytes() == null) {
+            throw new IOException(
+                    url() + "/" + name + " is longer than expected: it has more than " + limit + " bytes");
+        }
+        return found == null ? null : found.bytes();
+    }
+
+    /** As {@link #get}, with the lock. A larger object is no failure here. */
+    @Nullable
+    Content read(String name, @Nullable String version, int limit) throws IOException;
 
     /** Reads the current version of an object, or returns null. */
     default byte @Nullable [] get(String name, int limit) throws IOException {
@@ -65,7 +76,12 @@ public interface Bucket {
      * Visits every version of the objects whose names start with {@code prefix}, also those that a later write or a
      * delete hides. The order is not defined.
      */
-    void versions(String prefix, Visitor visitor) throws IOException;
+    default void versions(String prefix, Visitor visitor) throws IOException {
+        versions(prefix, "", visitor);
+    }
+
+    /** Likewise, for the names after {@code after}. The earlier ones cost no request. */
+    void versions(String prefix, String after, Visitor visitor) throws IOException;
 
     /**
      * Deletes all versions of an object. An object that does not exist is no failure.
@@ -86,6 +102,15 @@ public interface Bucket {
             String id,
             boolean deleteMarker,
             @Nullable Instant time) {}
+
+    /**
+     * What a version holds.
+     *
+     * @param bytes null if there are more than the limit
+     * @param lockedUntil when its lock in compliance mode ends. Null without one, or without the right to see it
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Content(byte @Nullable [] bytes, @Nullable Instant lockedUntil) {}
 
     /** Takes the versions of a listing. It may call the bucket. */
     interface Visitor {

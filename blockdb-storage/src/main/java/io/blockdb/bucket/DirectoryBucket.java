@@ -85,7 +85,7 @@ final class DirectoryBucket implements Bucket {
     }
 
     @Override
-    public byte @Nullable [] get(String name, @Nullable String version, int limit) throws IOException {
+    public @Nullable Content read(String name, @Nullable String version, int limit) throws IOException {
         Path file = root.resolve(Buckets.checkName(name));
         if (version != null && !version.equals(ONLY_VERSION)) {
             return null;
@@ -93,11 +93,11 @@ final class DirectoryBucket implements Bucket {
         try (ReadableFile in = files.openForReading(file)) {
             long size = in.size();
             if (size > limit) {
-                throw new IOException(file + " is longer than expected: " + size + " bytes, not at most " + limit);
+                return new Content(null, null);
             }
             byte[] content = new byte[(int) size];
             int read = in.read(0, content, 0, content.length);
-            return read == content.length ? content : Arrays.copyOf(content, read);
+            return new Content(read == content.length ? content : Arrays.copyOf(content, read), null);
         } catch (NoSuchFileException absent) {
             return null;
         }
@@ -137,8 +137,8 @@ final class DirectoryBucket implements Bucket {
     }
 
     @Override
-    public void versions(String prefix, Visitor visitor) throws IOException {
-        for (List<String> page = list(prefix, "", PAGE);
+    public void versions(String prefix, String after, Visitor visitor) throws IOException {
+        for (List<String> page = list(prefix, after, PAGE);
                 !page.isEmpty();
                 page = list(prefix, page.get(page.size() - 1), PAGE)) {
             for (String name : page) {

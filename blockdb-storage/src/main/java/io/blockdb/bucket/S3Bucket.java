@@ -2,6 +2,8 @@ package io.blockdb.bucket;
 
 import io.blockdb.bucket.S3HttpClient.Response;
 import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
@@ -11,6 +13,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A prefix of an S3 bucket. */
@@ -59,10 +62,27 @@ final class S3Bucket implements Bucket {
     }
 
     @Override
-    public byte @Nullable [] get(String name, @Nullable String version, int limit) throws IOException {
+    public @Nullable Content read(String name, @Nullable String version, int limit) throws IOException {
         Map<String, String> query = version == null ? Map.of() : Map.of("versionId", version);
         Response response = calls.send("GET", Buckets.checkName(name), query, Map.of(), NO_BODY, limit);
-        return isAbsent(response) ? null : response.require();
+        if (isAbsent(response)) {
+            return null;
+        }
+        return new Content(response.status() == 200 ? response.body() : response.require(), lockedUntil(response));
+    }
+
+    /** Whoever has the right can lift a lock in governance mode, or a legal hold. */
+    private static @Nullable Instant lockedUntil(Response response) throws IOException {
+        Optional<String> until = response.headers().firstValue("x-amz-object-lock-retain-until-date");
+        if (until.isEmpty()
+                || !response.headers().allValues("x-amz-object-lock-mode").equals(List.of("COMPLIANCE"))) {
+            return null;
+        }
+        try {
+            return Instant.parse(until.get());
+        } catch (DateTimeParseException malformed) {
+            throw new IOException(response.what() + " failed: the end of its lock is not a time", malformed);
+        }
     }
 
     /** Any other 404 is about the bucket, or comes from a server that is not S3. */
@@ -107,14 +127,17 @@ final class S3Bucket implements Bucket {
     }
 
     @Override
-    public void versions(String prefix, Visitor visitor) throws IOException {
+    public void versions(String prefix, String after, Visitor visitor) throws IOException {
         Map<String, String> query = new HashMap<>(Map.of("versions", "", "prefix", url.prefix() + prefix));
+        if (!after.isEmpty()) {
+            query.put("key-marker", url.prefix() + after);
+        }
         for (int pages = 0; pages < PAGES_MAX; pages++) {
             XmlElement page = page(query, "ListVersionsResult");
             for (XmlElement element : page.children()) {
                 boolean marker = element.name().equals("DeleteMarker");
                 String name = marker || element.name().equals("Version") ? name(element, prefix) : null;
-                if (name != null) {
+                if (name != null && Buckets.ORDER.compare(name, after) > 0) {
                     String id = element.text("VersionId");
                     visitor.visit(new Version(name, id.isEmpty() ? "null" : id, marker, time(element)));
                 }
@@ -137,9 +160,38 @@ final class S3Bucket implements Bucket {
         return new IOException("the listing of " + url + " does not end");
     }
 
+    /** A name can have characters that XML cannot. Servers differ in how they escape names, so that is asked for last. */
     private XmlElement page(Map<String, String> query, String root) throws IOException {
-        return XmlElement.parse(
-                calls.send("GET", "", query, Map.of(), NO_BODY, PAGE_BYTES_MAX).require(), root);
+        byte[] plain = listing(query);
+        try {
+            return XmlElement.parse(plain, root);
+        } catch (IOException unreadable) {
+            Map<String, String> escaping = new HashMap<>(query);
+            escaping.put("encoding-type", "url");
+            XmlElement page = XmlElement.parse(listing(escaping), root);
+            if (page.text("EncodingType").equals("url")) {
+                unescapeNames(page);
+            }
+            return page;
+        }
+    }
+
+    private byte[] listing(Map<String, String> query) throws IOException {
+        return calls.send("GET", "", query, Map.of(), NO_BODY, PAGE_BYTES_MAX).require();
+    }
+
+    private void unescapeNames(XmlElement element) throws IOException {
+        if (element.name().equals("Key") || element.name().equals("NextKeyMarker")) {
+            StringBuilder name = element.content();
+            try {
+                name.replace(0, name.length(), URLDecoder.decode(name.toString(), StandardCharsets.UTF_8));
+            } catch (IllegalArgumentException e) {
+                throw new IOException("the listing of " + url + " has a name that is escaped wrongly", e);
+            }
+        }
+        for (XmlElement child : element.children()) {
+            unescapeNames(child);
+        }
     }
 
     /** Returns null for what {@link #put} cannot have written, such as the folder that a console has made. */

@@ -6,6 +6,7 @@ import java.io.InterruptedIOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Instant;
@@ -36,7 +37,7 @@ final class S3HttpClient {
     }
 
     /** @param body null if it was longer than the limit */
-    record Response(String what, int status, byte @Nullable [] body) {
+    record Response(String what, int status, HttpHeaders headers, byte @Nullable [] body) {
         /** Returns the body of a success. */
         byte[] require() throws IOException {
             if (status / 100 != 2) {
@@ -112,7 +113,7 @@ final class S3HttpClient {
                 request, head -> new LimitedBodySubscriber(head.statusCode() == 200 ? limit : ERROR_BYTES_MAX));
         try {
             HttpResponse<byte @Nullable []> response = future.get(url.timeout().toSeconds(), TimeUnit.SECONDS);
-            return new Response(what, response.statusCode(), response.body());
+            return new Response(what, response.statusCode(), response.headers(), response.body());
         } catch (TimeoutException late) {
             throw new IOException(what + " took more than " + url.timeout().toSeconds() + " s", late);
         } catch (ExecutionException failed) {

@@ -24,6 +24,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -76,6 +78,24 @@ abstract class S3Contract extends BucketContract {
         assertThrows(Bucket.RefusedException.class, () -> bucket.delete("a"));
         assertArrayEquals(bytes("kept"), bucket.get("a", 10));
         assertThrows(Bucket.RefusedException.class, () -> newBucket().put("a", bytes(""), until));
+
+        String id = versions(bucket, "a").get(0).id();
+        assertEquals(
+                until.truncatedTo(ChronoUnit.SECONDS), bucket.read("a", id, 10).lockedUntil());
+        assertNull(bucket.read("a", id, 3).bytes());
+        bucket.put("b", bytes("open"));
+        assertNull(bucket.read("b", null, 10).lockedUntil());
+    }
+
+    @Test
+    void listsTheVersionsAfterAName() throws Exception {
+        Bucket bucket = Buckets.open(server().url(server().newBucket(true), "p"), S3Server.VARIABLES);
+        for (String name : List.of("d/1-a", "d/2-a", "d/2-b", "d/3-a", "e/4-a")) {
+            bucket.put(name, bytes("v"));
+        }
+        List<String> names = new ArrayList<>();
+        bucket.versions("d/", "d/2", version -> names.add(version.name()));
+        assertEquals(List.of("d/2-a", "d/2-b", "d/3-a"), names.stream().sorted().toList());
     }
 
     @Test

@@ -4,6 +4,8 @@ import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchorBucket;
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.bucket.Bucket;
+import io.blockdb.cli.proofs.AuditSource.DatedCheckpoint;
+import io.blockdb.cli.proofs.AuditSource.Kind;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
@@ -12,6 +14,7 @@ import io.blockdb.service.Task;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,17 +37,24 @@ record AnchorEvidenceCollector(
         @Nullable WitnessEvidence witnesses,
         Map<String, Checkpoint> kept) {
     private static final int READS_AT_ONCE = 16;
+    /** After this many reads in a row have got no answer, the bucket counts as down. A refusal is an answer. */
+    private static final int FAILURES_MAX = 2 * READS_AT_ONCE;
 
-    void collect(AnchorAudit audit) throws IOException {
+    /** The versions of one size stay together, the earliest first. */
+    private static final Comparator<Bucket.Version> ORDER = Comparator.comparing(
+                    (Bucket.Version version) -> version.name().split("-", 2)[0])
+            .thenComparing(Bucket.Version::time, Comparator.nullsFirst(Comparator.naturalOrder()));
+
+    void collect(AnchorAudit audit) {
         if (bucket != null) {
             readBucket(bucket, audit);
         }
-        for (Map.Entry<String, Checkpoint> each : kept.entrySet()) {
-            if (each.getValue().origin().ledgerId().equals(audit.id())) {
-                audit.expect("kept checkpoints");
-                audit.add("kept checkpoints", each.getKey(), each.getValue(), null);
+        kept.forEach((file, checkpoint) -> {
+            if (checkpoint.origin().ledgerId().equals(audit.id())) {
+                AuditSource unused = audit.source(Kind.KEPT);
+                audit.add(Kind.KEPT, file, new DatedCheckpoint(checkpoint, null), null);
             }
-        }
+        });
         if (!stampRoots.isEmpty()) {
             readStamps(audit);
         }
@@ -53,27 +63,31 @@ record AnchorEvidenceCollector(
         }
     }
 
-    private static void readBucket(AnchorBucket bucket, AnchorAudit audit) throws IOException {
-        audit.expect("bucket");
-        List<Bucket.Version> all = bucket.versions(audit.id());
+    private static void readBucket(AnchorBucket bucket, AnchorAudit audit) {
+        long from = audit.source(Kind.BUCKET).rememberedBlocks();
+        List<Bucket.Version> all = new ArrayList<>();
+        audit.attempt(Kind.BUCKET, "the bucket", () -> bucket.versions(audit.id(), from, all::add));
+        all.sort(ORDER);
+        audit.attempt(Kind.BUCKET, "the rest of the bucket", () -> readVersions(bucket, all, audit));
+    }
+
+    private static void readVersions(AnchorBucket bucket, List<Bucket.Version> all, AnchorAudit audit)
+            throws IOException {
         ExecutorService readers = Executors.newFixedThreadPool(READS_AT_ONCE);
         try {
+            int failures = 0;
             for (int from = 0; from < all.size(); from += READS_AT_ONCE) {
+                if (failures >= FAILURES_MAX) {
+                    throw new IOException("it has stopped answering, with " + (all.size() - from) + " versions left");
+                }
                 List<Bucket.Version> some = all.subList(from, Math.min(all.size(), from + READS_AT_ONCE));
-                List<CompletableFuture<Optional<Checkpoint>>> reads = new ArrayList<>();
+                List<CompletableFuture<Optional<AnchorBucket.LockedCheckpoint>>> reads = new ArrayList<>();
                 for (Bucket.Version each : some) {
                     reads.add(CompletableFuture.completedFuture(each)
                             .thenComposeAsync(version -> Task.now(() -> read(bucket, version)), readers));
                 }
                 for (int i = 0; i < some.size(); i++) {
-                    Bucket.Version version = some.get(i);
-                    String where = bucket.bucket().url() + "/" + version.name() + " (version " + version.id() + ")";
-                    Optional<Checkpoint> read = Task.await(reads.get(i));
-                    if (read.isPresent()) {
-                        audit.add("bucket", where, read.get(), version.time());
-                    } else {
-                        audit.warn(where + (version.deleteMarker() ? " hides a checkpoint" : " is not a checkpoint"));
-                    }
+                    failures = addVersion(bucket, some.get(i), reads.get(i), audit) ? 0 : failures + 1;
                 }
             }
         } finally {
@@ -81,16 +95,54 @@ record AnchorEvidenceCollector(
         }
     }
 
-    private static Optional<Checkpoint> read(AnchorBucket bucket, Bucket.Version version) throws IOException {
+    private static Optional<AnchorBucket.LockedCheckpoint> read(AnchorBucket bucket, Bucket.Version version)
+            throws IOException {
         return Optional.ofNullable(version.deleteMarker() ? null : bucket.read(version.name(), version.id()));
     }
 
-    private void readStamps(AnchorAudit audit) throws IOException {
-        audit.expect("stamps");
-        long after = 0;
-        for (List<AnchoredCheckpoint> page = audit.ledger().stamps(0);
-                !page.isEmpty();
-                page = audit.ledger().stamps(after)) {
+    /** Returns whether the bucket has answered. */
+    private static boolean addVersion(
+            AnchorBucket bucket,
+            Bucket.Version version,
+            CompletableFuture<Optional<AnchorBucket.LockedCheckpoint>> read,
+            AnchorAudit audit) {
+        String where = bucket.bucket().url() + "/" + version.name() + " (version " + version.id() + ")";
+        try {
+            AnchorBucket.LockedCheckpoint found = Task.await(read).orElse(null);
+            if (found == null) {
+                audit.warn(where + (version.deleteMarker() ? " hides a checkpoint" : " is not a checkpoint"));
+            } else {
+                audit.add(
+                        Kind.BUCKET,
+                        where,
+                        new DatedCheckpoint(found.checkpoint(), version.time()),
+                        found.lockedUntil());
+            }
+            return true;
+        } catch (IOException e) {
+            audit.source(Kind.BUCKET).complete = false;
+            audit.unchecked("an object in the bucket", e);
+            return e instanceof Bucket.RefusedException;
+        }
+    }
+
+    private void readStamps(AnchorAudit audit) {
+        AuditSource source = audit.source(Kind.STAMPS);
+        audit.attempt(Kind.STAMPS, "the stamps", () -> readHourlyStamps(audit, source.rememberedBlocks()));
+        audit.attempt(Kind.STAMPS, "the newest stamp", () -> {
+            for (AnchoredCheckpoint each : audit.ledger().newest()) {
+                if (source.last == null || each.size() > source.last.size()) {
+                    addStamps(audit, each);
+                }
+            }
+        });
+    }
+
+    private void readHourlyStamps(AnchorAudit audit, long from) throws IOException {
+        long after = from;
+        List<AnchoredCheckpoint> page;
+        do {
+            page = audit.ledger().stamps(after);
             for (AnchoredCheckpoint each : page) {
                 if (each.size() <= after) {
                     throw new IOException("the server has sent its time stamps in the wrong order");
@@ -98,25 +150,21 @@ record AnchorEvidenceCollector(
                 addStamps(audit, each);
                 after = each.size();
             }
-        }
-        for (AnchoredCheckpoint each : audit.ledger().newest()) {
-            if (each.size() > after) {
-                addStamps(audit, each);
-            }
-        }
+        } while (!page.isEmpty() && after <= audit.blocks());
     }
 
-    private void addStamps(AnchorAudit audit, AnchoredCheckpoint stamped) throws IOException {
+    private void addStamps(AnchorAudit audit, AnchoredCheckpoint stamped) {
         String where = "the time stamp of block " + (stamped.size() - 1);
         for (AnchorAcceptance each : stamped.of(AnchorAcceptance.Kind.STAMP)) {
             try {
                 TimeStamp stamp = TimeStamp.parse(each.evidence());
                 String unused = stamp.verify(stamped.checkpoint(), stampRoots);
-                audit.add("stamps", where, stamped.checkpoint(), stamp.time());
-            } catch (MalformedException e) {
-                audit.warn(where + " does not count: " + e.getMessage());
-            } catch (ProofException e) {
-                audit.warn(where + " does not count: " + e.reason());
+                audit.add(Kind.STAMPS, where, new DatedCheckpoint(stamped.checkpoint(), stamp.time()), null);
+            } catch (MalformedException | ProofException e) {
+                if (audit.compare(Kind.STAMPS, where, stamped.checkpoint())) {
+                    audit.warn(where + " does not count: "
+                            + (e instanceof ProofException refusal ? refusal.reason() : e.getMessage()));
+                }
             }
         }
     }

@@ -7,12 +7,12 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.RemoteShards;
+import io.blockdb.cli.frame.StateDirectory;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.proofs.AuditResult.Verdict;
-import io.blockdb.cli.remote.AnchorCalls;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.RootClaim;
@@ -34,9 +34,12 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,10 +55,10 @@ import picocli.CommandLine.Option;
         description = "Check the history against the checkpoints that the anchors have.",
         footer = {
             "",
-            "Needs only the right to read, and the public keys. A directory is also verified byte by byte. A",
-            "server must prove that its ledger continues each checkpoint. With shards, --key needs the keys of",
-            "all. Exit code 1: the history was changed, or an anchor proves nothing or is late. Exit code 3: the",
-            "audit is not complete.",
+            "Needs the public keys, and the role auditor on a server. A directory is also verified byte by byte.",
+            "A server must prove that its ledger continues each checkpoint. With shards, --key needs the keys of",
+            "all. The next audit reads only the newer evidence. Exit code 1: the history was changed or misdated,",
+            "or an anchor proves nothing or is late. Exit code 3: something could not be checked.",
             "",
             "Examples:",
             "  blockdb-cli audit --key blockdb.vkey --bucket s3://audit/db",
@@ -101,8 +104,24 @@ public final class AuditCommand extends BaseCommand {
     @Option(
             names = "--max-age",
             paramLabel = "TIME",
-            description = "Fail if an anchor lacks blocks and has taken nothing for this long; default: 1d.")
+            description = "Fail if a block waits longer than this for an anchor; default: 1d.")
     private String maxAge = "1d";
+
+    @Option(
+            names = "--min-lock",
+            paramLabel = "TIME",
+            description = "A checkpoint in the bucket protects only if it stays locked for this long; default: 1d.")
+    private String minLock = "1d";
+
+    @Option(
+            names = "--since",
+            paramLabel = "WHEN",
+            description = "Fail for every late anchor and misdated block from this time on, and for no earlier one."
+                    + " Such as 2026-06-30 or 2026-06-30T12:00:00Z.")
+    private @Nullable String since;
+
+    @Option(names = "--full", description = "Also read the evidence that earlier audits have checked.")
+    private boolean full;
 
     @Override
     protected List<OutputFormat> formats() {
@@ -113,7 +132,9 @@ public final class AuditCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         Keyring keyring = keys.keyring(messages());
-        List<AuditResult> results = new Run(keyring, evidence(keyring), due()).all();
+        AuditRules rules = new AuditRules(duration("--max-age", maxAge), duration("--min-lock", minLock), since());
+        AnchorEvidenceCollector evidence = evidence(keyring);
+        List<AuditResult> results = new Run(keyring, evidence, rules, memories(evidence, rules)).all();
         Verdict worst =
                 Collections.max(results.stream().map(AuditResult::verdict).toList());
         if (format == OutputFormat.JSON) {
@@ -131,12 +152,38 @@ public final class AuditCommand extends BaseCommand {
         return worst.exitCode;
     }
 
-    private Instant due() {
+    private static Duration duration(String option, String written) {
         try {
-            return session().clock().instant().minusSeconds(TimeToLive.parse(maxAge));
+            return Duration.ofSeconds(TimeToLive.parse(written));
         } catch (UsageException e) {
-            throw new UsageException("--max-age: expected a time such as 90s, 10m, 2h or 7d, found '" + maxAge + "'");
+            throw new UsageException(option + ": expected a time such as 90s, 10m, 2h or 7d, found '" + written + "'");
         }
+    }
+
+    private @Nullable Instant since() {
+        try {
+            return since == null ? null : Instant.parse(since.contains("T") ? since : since + "T00:00:00Z");
+        } catch (DateTimeParseException e) {
+            throw new UsageException(
+                    "--since: expected a time such as 2026-06-30 or 2026-06-30T12:00:00Z, found '" + since + "'");
+        }
+    }
+
+    /** The bucket and the stamps grow with the ledger's life. A user without a home directory remembers nothing. */
+    private List<AuditMemory> memories(AnchorEvidenceCollector evidence, AuditRules rules) {
+        Path state = StateDirectory.of(session().streams());
+        List<AuditMemory> memories = new ArrayList<>();
+        String terms = rules.maxAge().toString();
+        if (state != null && bucket != null) {
+            memories.add(new AuditMemory(state.resolve("audits"), AuditSource.Kind.BUCKET, bucket, terms));
+        }
+        if (state != null && stampCa != null) {
+            List<String> roots = evidence.stampRoots().stream()
+                    .map(root -> HexFormat.of().formatHex(root.getPublicKey().getEncoded()))
+                    .toList();
+            memories.add(new AuditMemory(state.resolve("audits"), AuditSource.Kind.STAMPS, "", terms + roots));
+        }
+        return memories;
     }
 
     private AnchorEvidenceCollector evidence(Keyring keyring) throws IOException {
@@ -193,30 +240,58 @@ public final class AuditCommand extends BaseCommand {
 
     /** Audits one ledger of the database. */
     private interface ShardAuditor {
-        AuditResult audit(int shard, LedgerId ledger) throws IOException;
+        AuditResult audit(int shard, LedgerId ledger);
     }
 
     /** The audit of all ledgers. */
     private final class Run {
         private final Keyring keyring;
         private final AnchorEvidenceCollector evidence;
-        private final Instant due;
+        private final AuditRules rules;
+        private final List<AuditMemory> memories;
 
-        Run(Keyring keyring, AnchorEvidenceCollector evidence, Instant due) {
+        Run(Keyring keyring, AnchorEvidenceCollector evidence, AuditRules rules, List<AuditMemory> memories) {
             this.keyring = keyring;
             this.evidence = evidence;
-            this.due = due;
+            this.rules = rules;
+            this.memories = memories;
         }
 
         List<AuditResult> all() throws IOException {
             RemoteDatabase server = RemoteShards.serverOf(database());
-            if (server != null) {
-                List<Checkpoint> heads = server.execute(AnchorCalls.heads());
-                return each(
-                        heads.stream().map(head -> head.origin().ledgerId()).toList(),
-                        (shard, ledger) -> audit(new AuditedLedger.Remote(server, heads.get(shard)), ledger));
+            return server != null
+                    ? onServer(server)
+                    : inDirectory(Objects.requireNonNull(database().directory()));
+        }
+
+        private List<AuditResult> onServer(RemoteDatabase server) {
+            List<Checkpoint> heads;
+            try {
+                heads = AuditedLedger.Remote.heads(server);
+            } catch (IOException e) {
+                return each(keyring.ledgers(), (shard, ledger) -> {
+                    AnchorAudit audit = collect(alone(server, ledger), ledger);
+                    audit.unchecked("which ledgers the server has", e);
+                    return finish(audit);
+                });
             }
-            Path directory = Objects.requireNonNull(database().directory());
+            return each(heads.stream().map(head -> head.origin().ledgerId()).toList(), (shard, ledger) -> {
+                AnchorAudit audit = collect(new AuditedLedger.Remote(server, heads.get(shard)), ledger);
+                audit.note("Not checked: the values, and the blocks between the checkpoints."
+                        + " An audit of the directory reads them");
+                return finish(audit);
+            });
+        }
+
+        private static AuditedLedger alone(RemoteDatabase server, LedgerId ledger) {
+            try {
+                return new AuditedLedger.Remote(server, AuditedLedger.Remote.head(server, ledger));
+            } catch (IOException e) {
+                return new AuditedLedger.Unreadable(e);
+            }
+        }
+
+        private List<AuditResult> inDirectory(Path directory) {
             ShardDirectories shards = new ShardDirectories(directory, root().options());
             List<LedgerId> ledgers;
             try (BlockDb db = shards.open(0)) {
@@ -226,14 +301,18 @@ public final class AuditCommand extends BaseCommand {
                     throw new UsageException(directory + " is only one shard: give the data directory of the member");
                 }
                 ledgers = layout != null ? layout.ledgers() : own == null ? List.of() : List.of(own);
-            } catch (CorruptionException e) {
-                return List.of(damaged(keyring.ledgers().get(0), e.getMessage()));
+            } catch (IOException e) {
+                ShardLayout layout = shards.layout();
+                if (layout == null) {
+                    return each(keyring.ledgers(), (shard, ledger) -> unreadable(ledger, e));
+                }
+                ledgers = layout.ledgers();
             }
-            return each(ledgers, (shard, ledger) -> inDirectory(directory, shards, shard, ledger));
+            return each(ledgers, (shard, ledger) -> inShard(directory, shards, shard, ledger));
         }
 
         /** The keys say which ledgers there must be, and the database says which there are. */
-        private List<AuditResult> each(List<LedgerId> present, ShardAuditor action) throws IOException {
+        private List<AuditResult> each(List<LedgerId> present, ShardAuditor action) {
             List<AuditResult> results = new ArrayList<>();
             for (LedgerId ledger : keyring.ledgers()) {
                 int shard = present.indexOf(ledger);
@@ -255,57 +334,73 @@ public final class AuditCommand extends BaseCommand {
             return results;
         }
 
-        private AuditResult audit(AuditedLedger ledger, LedgerId id) throws IOException {
+        private AnchorAudit collect(AuditedLedger ledger, LedgerId id) {
+            AnchorAudit audit;
             try {
-                AnchorAudit audit = new AnchorAudit(ledger, keyring.of(id), messages());
-                evidence.collect(audit);
-                return audit.finish(due);
+                audit = new AnchorAudit(
+                        ledger, keyring.of(id), rules, session().clock().instant(), messages());
             } catch (ProofException e) {
                 throw new AssertionError("the keyring has named this ledger", e);
+            }
+            memories.forEach(memory -> audit.recall(memory, !full));
+            evidence.collect(audit);
+            audit.judge();
+            return audit;
+        }
+
+        private AuditResult finish(AnchorAudit audit) {
+            memories.forEach(audit::remember);
+            return audit.result();
+        }
+
+        private AuditResult unreadable(LedgerId ledger, IOException reason) {
+            AnchorAudit audit = collect(new AuditedLedger.Unreadable(reason), ledger);
+            if (reason instanceof CorruptionException) {
+                damaged(audit, reason.getMessage());
+            }
+            return finish(audit);
+        }
+
+        private AuditResult inShard(Path directory, ShardDirectories shards, int shard, LedgerId ledger) {
+            if (!shards.held().contains(shard)) {
+                return unreadable(ledger, new IOException("shard " + shard + " is not in this directory. Use --url"));
+            }
+            try (BlockDb db = shards.open(shard)) {
+                AnchorAudit audit = collect(new AuditedLedger.Local(db, AnchorFiles.of(directory, ledger)), ledger);
+                if (!audit.isConvicted()) {
+                    verify(shards, shard, audit);
+                }
+                return finish(audit);
+            } catch (IOException e) {
+                return unreadable(ledger, e);
             }
         }
 
         /** The tree and the index are derived files, so the blocks themselves must give the root as well. */
-        private AuditResult inDirectory(Path directory, ShardDirectories shards, int shard, LedgerId ledger)
-                throws IOException {
-            if (!shards.held().contains(shard)) {
-                return AuditResult.of(
-                        ledger,
-                        Verdict.NOT_AUDITED,
-                        "Not audited: shard " + shard + " is not in this directory. Use --url");
-            }
-            try {
-                AuditResult result;
-                try (BlockDb db = shards.open(shard)) {
-                    result = audit(new AuditedLedger.Local(db, AnchorFiles.of(directory, ledger)), ledger);
-                }
-                AuditResult.DatedCheckpoint last = result.last();
-                if (last == null || result.verdict() == Verdict.CHANGED) {
-                    return result;
-                }
-                VerifyReport report = verify(shards, shard, last.checkpoint());
-                return report.valid()
-                        ? result
-                        : damaged(ledger, report.failures().get(0));
-            } catch (CorruptionException e) {
-                return damaged(ledger, e.getMessage());
-            }
-        }
-
-        private VerifyReport verify(ShardDirectories shards, int shard, Checkpoint anchored) throws IOException {
-            RootClaim claim = new RootClaim("the anchored checkpoint", anchored, List.of());
+        private void verify(ShardDirectories shards, int shard, AnchorAudit audit) {
+            Checkpoint anchored = audit.largest();
+            List<RootClaim> claims = anchored == null
+                    ? List.of()
+                    : List.of(new RootClaim("the anchored checkpoint", anchored, List.of()));
             try (ProgressBar bar = new ProgressBar(session(), "Verifying")) {
-                return shards.verify(shard, VerifyScope.ALL.withClaims(List.of(claim)), (done, total, blocks) -> {
-                    if (bar.due()) {
-                        bar.showWithTimeLeft(done, total, "");
-                    }
-                });
+                VerifyReport report =
+                        shards.verify(shard, VerifyScope.ALL.withClaims(claims), (done, total, blocks) -> {
+                            if (bar.due()) {
+                                bar.showWithTimeLeft(done, total, "");
+                            }
+                        });
+                if (!report.valid()) {
+                    damaged(audit, report.failures().get(0));
+                }
+            } catch (CorruptionException e) {
+                damaged(audit, e.getMessage());
+            } catch (IOException e) {
+                audit.unchecked("the files", e);
             }
         }
 
-        private static AuditResult damaged(LedgerId ledger, @Nullable Object how) {
-            return AuditResult.of(
-                    ledger, Verdict.CHANGED, "The files were changed or are damaged, see 'verify': " + how);
+        private static void damaged(AnchorAudit audit, @Nullable Object how) {
+            audit.report(Verdict.CHANGED, "The files were changed or are damaged, see 'verify': " + how);
         }
     }
 }

@@ -4,37 +4,35 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.Style;
+import io.blockdb.cli.proofs.AuditSource.DatedCheckpoint;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What {@code audit} has found for one ledger.
  *
  * @param ledger its id
- * @param verdict the result
- * @param problem the reason for any verdict but {@code UNCHANGED}, as a sentence
- * @param blocks how many blocks the ledger has
- * @param sources what each kind of evidence proves
+ * @param problems all reasons against {@code UNCHANGED}; the constructor puts the worst first
+ * @param notes what else the reader must know to judge the verdict, as sentences
+ * @param blocks how many blocks the ledger has; 0 if that is unknown
+ * @param sources the kinds of evidence that have a valid checkpoint
  * @param anchored the first checkpoint that the ledger does not continue, or null
  * @param signed what the ledger has signed in its place, or null
  */
 record AuditResult(
         LedgerId ledger,
-        Verdict verdict,
-        String problem,
+        List<Problem> problems,
+        List<String> notes,
         long blocks,
-        List<Source> sources,
+        List<AuditSource> sources,
         @Nullable Checkpoint anchored,
         @Nullable Checkpoint signed) {
     /** The results, the worst last. */
@@ -42,6 +40,7 @@ record AuditResult(
         UNCHANGED(ExitCode.DONE),
         NOT_AUDITED(ExitCode.COULD_NOT),
         UNPROVED(ExitCode.NO),
+        MISDATED(ExitCode.NO),
         CHANGED(ExitCode.NO);
 
         final int exitCode;
@@ -56,75 +55,42 @@ record AuditResult(
         }
     }
 
-    /** A checkpoint that the ledger continues, and when an anchor had it. Not every anchor knows a time. */
-    record DatedCheckpoint(Checkpoint checkpoint, @Nullable Instant time) {
-        long height() {
-            return checkpoint.treeSize() - 1;
-        }
+    /** A reason for a verdict, as a sentence. */
+    record Problem(Verdict verdict, String text) {}
 
-        String when(String before, String after) {
-            return time == null ? "" : before + time.truncatedTo(ChronoUnit.SECONDS) + after;
-        }
-
-        Map<String, @Nullable Object> fields() {
-            Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-            fields.put("height", height());
-            fields.put("time", time == null ? null : time.toString());
-            return fields;
-        }
-    }
-
-    /** The valid checkpoints of one kind of evidence. */
-    record Source(String name, long checkpoints, DatedCheckpoint first, DatedCheckpoint last) {
-        static Source of(String name, DatedCheckpoint only) {
-            return new Source(name, 1, only, only);
-        }
-
-        /** Of two marks of one size the earlier one stays, because it proves more. */
-        Source with(DatedCheckpoint mark) {
-            return new Source(
-                    name,
-                    checkpoints + 1,
-                    mark.height() < first.height() || isEarlier(mark, first) ? mark : first,
-                    mark.height() > last.height() || isEarlier(mark, last) ? mark : last);
-        }
-
-        private static boolean isEarlier(DatedCheckpoint mark, DatedCheckpoint than) {
-            return mark.height() == than.height()
-                    && mark.time() != null
-                    && than.time() != null
-                    && mark.time().isBefore(than.time());
-        }
+    AuditResult {
+        problems = problems.stream()
+                .sorted(Comparator.comparing(Problem::verdict).reversed())
+                .toList();
     }
 
     /** A result without evidence. */
     static AuditResult of(LedgerId ledger, Verdict verdict, String problem) {
-        return new AuditResult(ledger, verdict, problem, 0, List.of(), null, null);
+        return new AuditResult(ledger, List.of(new Problem(verdict, problem)), List.of(), 0, List.of(), null, null);
     }
 
-    /** The largest checkpoint that the ledger continues, or null. */
-    @Nullable
-    DatedCheckpoint last() {
-        return sources.stream()
-                .map(Source::last)
-                .max(Comparator.comparingLong(DatedCheckpoint::height))
-                .orElse(null);
+    Verdict verdict() {
+        return problems.isEmpty() ? Verdict.UNCHANGED : problems.get(0).verdict();
     }
 
     void print(Output out, Style style) throws IOException {
-        DatedCheckpoint last = last();
-        if (verdict == Verdict.UNCHANGED && last != null) {
+        if (problems.isEmpty()) {
+            DatedCheckpoint last = sources.stream()
+                    .map(source -> Objects.requireNonNull(source.binding))
+                    .max(Comparator.comparingLong(DatedCheckpoint::size))
+                    .orElseThrow();
             out.line(style.good("✓") + " The history up to block " + last.height() + last.when(", of ", ",")
                     + " is unchanged");
-        } else {
-            out.line(style.bad("✗") + " " + Text.printable(problem));
+        }
+        for (Problem each : problems) {
+            out.line(style.bad("✗") + " " + Text.printable(each.text()));
         }
         out.line("  ledger " + ledger + (blocks == 0 ? "" : ", newest block " + (blocks - 1)));
-        for (Source each : sources) {
-            String first = "block " + each.first().height() + each.first().when(" at ", "");
-            out.line("  " + each.name() + ": " + CountFormat.format(each.checkpoints(), "checkpoint") + " continued, "
-                    + (each.checkpoints() == 1 ? "" : "from " + first + " ") + "up to block "
-                    + each.last().height() + each.last().when(" at ", ""));
+        for (AuditSource each : sources) {
+            out.line("  " + each.summary());
+        }
+        for (String note : notes) {
+            out.line("  " + Text.printable(note));
         }
         printNote(out, "The anchor has:", anchored);
         printNote(out, "The ledger has signed:", signed);
@@ -139,21 +105,14 @@ record AuditResult(
     }
 
     Map<String, @Nullable Object> fields() {
-        List<Map<String, @Nullable Object>> each = new ArrayList<>();
-        for (Source source : sources) {
-            Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-            fields.put("source", source.name());
-            fields.put("checkpoints", source.checkpoints());
-            fields.put("first", source.first().fields());
-            fields.put("last", source.last().fields());
-            each.add(fields);
-        }
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("ledger_id", ledger.toString());
-        fields.put("result", verdict.toString());
-        fields.put("problem", problem);
+        fields.put("result", verdict().toString());
+        fields.put("problem", problems.isEmpty() ? "" : problems.get(0).text());
+        fields.put("problems", problems.stream().map(Problem::text).toList());
+        fields.put("notes", notes);
         fields.put("blocks", blocks);
-        fields.put("sources", each);
+        fields.put("sources", sources.stream().map(AuditSource::fields).toList());
         fields.put("anchored_checkpoint", anchored == null ? null : anchored.note());
         fields.put("signed_checkpoint", signed == null ? null : signed.note());
         return fields;

@@ -2,6 +2,8 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.anchors.EndorsedNotes;
+import io.blockdb.cli.proofs.AuditSource.DatedCheckpoint;
+import io.blockdb.cli.proofs.AuditSource.Kind;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Cosignature;
 import io.blockdb.proof.MalformedException;
@@ -15,50 +17,76 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What witnesses have cosigned. The database keeps their signatures, but its operator can drop them. So a witness can
- * also be asked itself.
+ * What witnesses have cosigned. The database keeps their signatures, but its operator can drop them, and a backup has
+ * none. So a witness can also be asked itself.
  *
  * @param policy which witnesses must have signed
  * @param addresses of the witnesses to ask
  */
 record WitnessEvidence(WitnessPolicy policy, List<URI> addresses) {
-    private static final String SOURCE = "witnesses";
     private static final int NOTE_MAX = 64 << 10;
     private static final int PATIENCE_SECONDS = 30;
 
-    void collect(AnchorAudit audit) throws IOException {
-        audit.expect(SOURCE);
+    void collect(AnchorAudit audit) {
+        AuditSource source = audit.source(Kind.WITNESSES);
+        List<Checkpoint> cosigned = new ArrayList<>();
         for (URI address : addresses) {
-            boolean unused = audit.compare("the checkpoint at the witness " + address, ask(address, audit.origin()));
+            audit.attempt(
+                    Kind.WITNESSES,
+                    "a witness",
+                    () -> take(
+                            audit, "the checkpoint at the witness " + address, ask(address, audit.origin()), cosigned));
         }
-        String refusal = "";
-        boolean met = false;
-        for (AnchoredCheckpoint each : audit.ledger().newest()) {
-            Checkpoint cosigned = EndorsedNotes.covering(List.of(each), 0, new Wanted(true, false));
-            try {
-                if (cosigned != null) {
-                    Instant time = policy.verify(cosigned).stream()
-                            .map(Cosignature::time)
-                            .max(Comparator.naturalOrder())
-                            .orElseThrow(() -> new ProofException(
-                                    ProofException.Step.CHECKPOINT, "no witness of the policy has signed"));
-                    audit.add(SOURCE, "a cosigned checkpoint", cosigned, time);
-                    met = true;
+        audit.attempt(Kind.WITNESSES, "the cosignatures that the database keeps", () -> {
+            for (AnchoredCheckpoint each : audit.ledger().newest()) {
+                Checkpoint kept = EndorsedNotes.covering(List.of(each), 0, new Wanted(true, false));
+                if (kept != null) {
+                    take(audit, "a cosigned checkpoint", kept, cosigned);
                 }
+            }
+        });
+        String refusal = "";
+        for (Checkpoint each : cosigned) {
+            try {
+                Instant time = policy.verify(each).stream()
+                        .map(Cosignature::time)
+                        .max(Comparator.naturalOrder())
+                        .orElseThrow(() -> new ProofException(
+                                ProofException.Step.CHECKPOINT, "no witness of the policy has signed"));
+                audit.add(Kind.WITNESSES, "a cosigned checkpoint", new DatedCheckpoint(each, time), null);
             } catch (ProofException e) {
                 refusal = e.reason();
             }
         }
         // The fastest witness is often ahead of the quorum.
-        if (!met && !refusal.isEmpty()) {
+        if (source.last == null && !refusal.isEmpty()) {
             audit.warn("the cosigned checkpoints do not count: " + refusal);
         }
+    }
+
+    /** Each witness has only its own signature, so the notes of one checkpoint are joined for the quorum. */
+    private static void take(AnchorAudit audit, String where, Checkpoint found, List<Checkpoint> cosigned) {
+        if (!audit.compare(Kind.WITNESSES, where, found)) {
+            return;
+        }
+        for (int i = 0; i < cosigned.size(); i++) {
+            if (cosigned.get(i).treeSize() == found.treeSize()) {
+                try {
+                    cosigned.set(i, cosigned.get(i).withSignaturesOf(found));
+                    return;
+                } catch (IllegalArgumentException e) {
+                    audit.warn(where + " counts only by itself: " + e.getMessage());
+                }
+            }
+        }
+        cosigned.add(found);
     }
 
     private static Checkpoint ask(URI witness, String origin) throws IOException {
@@ -78,7 +106,7 @@ record WitnessEvidence(WitnessPolicy policy, List<URI> addresses) {
             }
             return checkpoint;
         } catch (IOException | MalformedException e) {
-            throw new IOException("the witness cannot be asked at " + address + ": " + e.getMessage(), e);
+            throw new IOException("it cannot be asked at " + address + ": " + e.getMessage(), e);
         }
     }
 

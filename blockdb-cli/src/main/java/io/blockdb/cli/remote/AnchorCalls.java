@@ -23,6 +23,17 @@ public final class AnchorCalls {
                 .reading(all -> all.objects("checkpoints", each -> Checkpoint.parse(each.text("checkpoint"))));
     }
 
+    /** The sequence of the first entry of a block. */
+    public static ApiCall<Long> firstSequence(LedgerId ledger, long height) {
+        return ApiRequest.get("/api/v1/ledger/blocks")
+                .with("from", height)
+                .with("limit", 1)
+                .reading(all -> all.objects("blocks", each -> each.number("first_sequence")).stream()
+                        .findFirst()
+                        .orElseThrow(() -> new MalformedException("it lacks block " + height)))
+                .in(ledger);
+    }
+
     /** The newest checkpoint of each anchor. */
     public static ApiCall<List<AnchoredCheckpoint>> newest(LedgerId ledger) {
         return records(ledger, "newest", Long.MAX_VALUE);

@@ -8,12 +8,16 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -28,12 +32,15 @@ public final class FakeS3 implements S3Server, AutoCloseable {
     private final Map<String, Content> buckets = new HashMap<>();
     private boolean careless;
     private long written;
+    private Duration behind = Duration.ZERO;
+    private String mode = "COMPLIANCE";
+    private final Set<String> forbidden = new HashSet<>();
 
     /** The versions of a key are in the order of S3: newest first. */
     private record Content(boolean locking, TreeMap<String, List<Stored>> keys) {}
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Stored(String id, byte @Nullable [] bytes, Instant time, Instant lockedUntil) {}
+    private record Stored(String id, byte @Nullable [] bytes, Instant time, Instant lockedUntil, String mode) {}
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Reply(int status, byte[] body) {}
@@ -55,6 +62,21 @@ public final class FakeS3 implements S3Server, AutoCloseable {
     /** From now on, ignores conditions and locks and answers that all went well, as some real servers do. */
     public synchronized void ignoreConditionsAndLocks() {
         careless = true;
+    }
+
+    /** Dates the versions that follow this much earlier. */
+    public synchronized void dateBack(Duration time) {
+        behind = time;
+    }
+
+    /** Locks the versions that follow in governance mode, as a user could ask for. */
+    public synchronized void lockForGovernance() {
+        mode = "GOVERNANCE";
+    }
+
+    /** Refuses to read the objects of this key, as for one that is encrypted with somebody else's key. */
+    public synchronized void forbid(String key) {
+        forbidden.add(key);
     }
 
     @Override
@@ -85,7 +107,8 @@ public final class FakeS3 implements S3Server, AutoCloseable {
             versions.clear();
         }
         if (bucket.locking || bytes != null) {
-            versions.add(0, new Stored(bucket.locking ? "v" + ++written : "null", bytes, Instant.now(), lockedUntil));
+            String id = bucket.locking ? "v" + ++written : "null";
+            versions.add(0, new Stored(id, bytes, Instant.now().minus(behind), lockedUntil, mode));
         }
     }
 
@@ -116,6 +139,13 @@ public final class FakeS3 implements S3Server, AutoCloseable {
         byte[] bytes = found == null ? null : found.bytes;
         switch (exchange.getRequestMethod()) {
             case "GET" -> {
+                if (forbidden.contains(path[2])) {
+                    return error(403, "AccessDenied");
+                } else if (found != null && found.lockedUntil.isAfter(Instant.MIN)) {
+                    exchange.getResponseHeaders().set("x-amz-object-lock-mode", found.mode);
+                    exchange.getResponseHeaders()
+                            .set("x-amz-object-lock-retain-until-date", found.lockedUntil.toString());
+                }
                 return bytes == null ? error(404, "NoSuchKey") : new Reply(200, bytes);
             }
             case "PUT" -> {
@@ -162,16 +192,18 @@ public final class FakeS3 implements S3Server, AutoCloseable {
     private static Reply versions(Content bucket, Map<String, String> query) {
         String marker = query.getOrDefault("key-marker", "");
         int room = PAGE;
-        StringBuilder page = new StringBuilder();
+        boolean escaping = query.containsKey("encoding-type");
+        StringBuilder page = new StringBuilder(escaping ? field("EncodingType", "url") : "");
         for (Map.Entry<String, List<Stored>> key : bucket.keys.tailMap(marker).entrySet()) {
+            String shown = escaping ? URLEncoder.encode(key.getKey(), UTF_8) : key.getKey();
             boolean passed = !key.getKey().equals(marker);
             for (Stored version : key.getValue()) {
                 if (passed && room > 0 && key.getKey().startsWith(query.getOrDefault("prefix", ""))) {
                     String name = version.bytes == null ? "DeleteMarker" : "Version";
-                    page.append("<" + name + ">" + field("Key", key.getKey()) + field("VersionId", version.id))
+                    page.append("<" + name + ">" + field("Key", shown) + field("VersionId", version.id))
                             .append(field("LastModified", version.time.toString()) + "</" + name + ">");
                     if (--room == 0) {
-                        page.append(field("IsTruncated", "true") + field("NextKeyMarker", key.getKey()))
+                        page.append(field("IsTruncated", "true") + field("NextKeyMarker", shown))
                                 .append(field("NextVersionIdMarker", version.id));
                     }
                 }

@@ -6,7 +6,6 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
-import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MalformedException;
@@ -25,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time; after {@link #settle} any number of threads.
  */
 public final class LedgerBlock {
-    /** Offset of an entry's flags in its leaf data (LEDGER.md, section Entry). */
-    private static final int FLAGS_OFFSET = 3;
-
     private final String file;
     private final long segment;
     private final FrameFormat.Head head;
@@ -35,66 +31,36 @@ public final class LedgerBlock {
     private final byte[] frame;
 
     private final BlockHeader header;
-    /** Offsets of the entries' leaf data in the frame, and the end of the last. */
-    private final int[] leafOffsets;
-    /** Offsets of the entries' values: in the frame if the value has its own frame, otherwise in the small values. */
-    private final int[] valueOffsets;
 
+    // ---- As in FrameLayout.
+    private final int[] leafOffsets;
+    private final int[] valueOffsets;
     private final int smallOffset;
+
     private byte @Nullable [] smallValues;
     private @Nullable Hash hash;
 
     private LedgerBlock(
-            String file,
-            long segment,
-            FrameFormat.Head head,
-            byte[] frame,
-            BlockHeader header,
-            int[] leafOffsets,
-            int[] valueOffsets,
-            int smallOffset) {
+            String file, long segment, FrameFormat.Head head, byte[] frame, BlockHeader header, FrameLayout layout) {
         this.file = file;
         this.segment = segment;
         this.head = head;
         this.frame = frame;
         this.header = header;
-        this.leafOffsets = leafOffsets;
-        this.valueOffsets = valueOffsets;
-        this.smallOffset = smallOffset;
+        this.leafOffsets = layout.leafOffsets();
+        this.valueOffsets = layout.valueOffsets();
+        this.smallOffset = layout.smallOffset();
     }
 
     /** Reads a complete frame whose head was already parsed. The array is not copied. */
     static LedgerBlock decode(String file, long segment, FrameFormat.Head head, byte[] frame) throws IOException {
-        SegmentFormat.check(
-                file,
-                head.offset(),
-                head.frameLength(),
-                "block",
-                head.bodyCrc(),
-                SegmentFormat.crc(frame, FrameFormat.HEAD_LENGTH, head.bodyLength()));
-        int bodyEnd = FrameFormat.HEAD_LENGTH + head.bodyLength();
-        ValueFrameFormat.checkZeros(file, head.offset(), frame, 0, bodyEnd, head.valueAreaStart());
-        BlockHeader header;
-        try {
-            header = BlockHeader.parse(frame, FrameFormat.HEAD_LENGTH, BlockHeader.LENGTH);
-        } catch (MalformedException e) {
-            throw malformed(file, head, "block header", e);
-        }
-        if (header.height() != head.height()) {
-            throw corrupt(file, head, "frame of height " + head.height() + " holds block " + header.height(), null);
-        }
-        return of(file, segment, head, frame, header);
+        return of(file, segment, head, frame, FrameLayout.header(file, head, frame));
     }
 
     /** Reads the entries of a frame whose checksums and block header were checked. */
     static LedgerBlock of(String file, long segment, FrameFormat.Head head, byte[] frame, BlockHeader header)
             throws IOException {
-        int table = FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH;
-        int leaves = table + 4 * head.valueCount();
-        int[] leafOffsets = walkLeaves(file, head, frame, leaves, header.entryCount());
-        int[] valueOffsets = placeValues(file, head, frame, table, leafOffsets);
-        return new LedgerBlock(
-                file, segment, head, frame, header, leafOffsets, valueOffsets, leaves + head.leafLength());
+        return new LedgerBlock(file, segment, head, frame, header, FrameLayout.of(file, head, frame, header));
     }
 
     /**
@@ -114,110 +80,6 @@ public final class LedgerBlock {
                     from, 0, frame.length, "expected a block of " + parsed.frameLength() + " bytes");
         }
         return decode(from, 0, parsed, frame);
-    }
-
-    /** The exception for data with a correct checksum that violates a rule: it has a newer version, or is wrong. */
-    private static IOException malformed(String file, FrameFormat.Head head, String what, MalformedException cause) {
-        return cause.isTooNew()
-                ? new UnsupportedFormatException(file + " @" + head.offset() + ": " + what + ": " + cause.getMessage())
-                : corrupt(file, head, what + ": " + cause.getMessage(), cause);
-    }
-
-    private static int[] walkLeaves(String file, FrameFormat.Head head, byte[] frame, int start, long entryCount)
-            throws IOException {
-        int end = start + head.leafLength();
-        int count = (int) Math.min(entryCount, Integer.MAX_VALUE);
-        if (count > head.leafLength() / EntryLeaf.FIXED) {
-            throw corrupt(file, head, entryCount + " entries do not fit into the block's leaf data", null);
-        }
-        int[] offsets = new int[count + 1];
-        int at = start;
-        for (int i = 0; i < count; i++) {
-            offsets[i] = at;
-            try {
-                at += EntryLeaf.lengthAt(frame, at, end - at);
-            } catch (MalformedException e) {
-                throw malformed(file, head, "entry " + i, e);
-            }
-        }
-        offsets[count] = at;
-        if ((frame[offsets[count - 1] + FLAGS_OFFSET] & EntryLeaf.FLAG_JOINED) != 0) {
-            throw corrupt(file, head, "the last entry of the block is joined to a following entry", null);
-        }
-        if (at != end) {
-            throw corrupt(file, head, "leaf data of " + count + " entries ends at " + at + ", not at " + end, null);
-        }
-        return offsets;
-    }
-
-    private static int[] placeValues(String file, FrameFormat.Head head, byte[] frame, int table, int[] leafOffsets)
-            throws CorruptionException {
-        int[] offsets = new int[leafOffsets.length - 1];
-        int framed = 0;
-        long small = 0;
-        int expected = head.valueAreaStart();
-        for (int i = 0; i < offsets.length; i++) {
-            int length = checkedValueLength(file, head, frame, leafOffsets[i], i);
-            if (!isFramed(frame, leafOffsets[i], head.inlineValueLimit())) {
-                offsets[i] = (int) small;
-                small += length;
-                continue;
-            }
-            int at = framed < head.valueCount() ? SegmentFormat.getInt(frame, table + 4 * framed) : -1;
-            boolean inOrder = framed == 0 ? at == expected : at > expected;
-            if (!inOrder || at % 8 != 0 || at > head.frameLength() - ValueFrameFormat.HEAD_LENGTH) {
-                throw corrupt(file, head, "value of entry " + i + " cannot begin at " + at, null);
-            }
-            expected = at;
-            offsets[i] = at;
-            framed++;
-        }
-        if (framed != head.valueCount()
-                || small != head.smallRawLength()
-                || (framed == 0 && head.valueAreaLength() != 0)) {
-            throw corrupt(
-                    file,
-                    head,
-                    "the entries have %s framed values and %s bytes of small values, but the frame has %s and %s"
-                            .formatted(framed, small, head.valueCount(), head.smallRawLength()),
-                    null);
-        }
-        if (!head.lz4() && head.smallStoredLength() != head.smallRawLength()) {
-            throw corrupt(
-                    file,
-                    head,
-                    "small values are not compressed, but their stored length " + head.smallStoredLength()
-                            + " is not their raw length " + head.smallRawLength(),
-                    null);
-        }
-        return offsets;
-    }
-
-    /** Raw length of an entry's value. Also checks the length of its salt, because reading values depends on both. */
-    private static int checkedValueLength(String file, FrameFormat.Head head, byte[] frame, int leaf, int index)
-            throws CorruptionException {
-        int length = BlockEntry.valueLength(frame, leaf);
-        int saltLength = BlockEntry.saltLength(frame, leaf);
-        if (length < 0
-                || length > EntryLeaf.KEY_PLUS_VALUE_MAX
-                || (saltLength != 0 && saltLength != EntryLeaf.SALT_LENGTH)) {
-            throw corrupt(
-                    file,
-                    head,
-                    "entry " + index + " has a value of " + Integer.toUnsignedString(length) + " bytes with "
-                            + saltLength + " bytes of salt",
-                    null);
-        }
-        return length;
-    }
-
-    private static boolean isFramed(byte[] frame, int leaf, int inlineValueLimit) {
-        return BlockEntry.isFramed(frame, leaf, inlineValueLimit);
-    }
-
-    private static CorruptionException corrupt(
-            String file, FrameFormat.Head head, String reason, @Nullable Exception cause) {
-        return new CorruptionException(file, head.offset(), head.frameLength(), reason, cause);
     }
 
     /** The block's header. */
@@ -288,7 +150,7 @@ public final class LedgerBlock {
     /** As {@link #leafBytes}, as if the entry were the last of its batch. */
     public byte[] leafAlone(int index) {
         byte[] leaf = leafBytes(index);
-        leaf[FLAGS_OFFSET] &= (byte) ~EntryLeaf.FLAG_JOINED;
+        leaf[FrameLayout.FLAGS_OFFSET] &= (byte) ~EntryLeaf.FLAG_JOINED;
         return leaf;
     }
 
@@ -302,14 +164,14 @@ public final class LedgerBlock {
         try {
             return EntryLeaf.parse(frame, leafOffsets[index], leafOffsets[index + 1] - leafOffsets[index]);
         } catch (MalformedException e) {
-            throw corrupt(file, head, "entry " + index + ": " + e.getMessage(), e);
+            throw FrameLayout.corrupt(file, head, "entry " + index + ": " + e.getMessage(), e);
         }
     }
 
     /** The location of an entry's value if it has its own frame, or null if it is a small value. */
     public @Nullable ValueLocation valuePlace(int index) {
         int leaf = leafOffsets[index];
-        if (!isFramed(frame, leaf, head.inlineValueLimit())) {
+        if (!isFramed(index)) {
             return null;
         }
         return new ValueLocation(
@@ -324,7 +186,7 @@ public final class LedgerBlock {
         int leaf = leafOffsets[index];
         int length = BlockEntry.valueLength(frame, leaf);
         int at = valueOffsets[index];
-        if (!isFramed(frame, leaf, head.inlineValueLimit())) {
+        if (!isFramed(index)) {
             byte[] values = smallValues();
             int from = values == frame ? smallOffset + at : at;
             return StoredValue.unsalted(Arrays.copyOfRange(values, from, from + length));
@@ -346,8 +208,7 @@ public final class LedgerBlock {
      */
     void checkValueFrames(boolean salted) throws CorruptionException {
         for (int i = 0; i < entryCount(); i++) {
-            if (isFramed(frame, leafOffsets[i], head.inlineValueLimit())
-                    && BlockEntry.saltLength(frame, leafOffsets[i]) > 0 == salted) {
+            if (isFramed(i) && BlockEntry.saltLength(frame, leafOffsets[i]) > 0 == salted) {
                 checkValueFrame(i);
             }
         }
@@ -375,9 +236,13 @@ public final class LedgerBlock {
         }
     }
 
+    private boolean isFramed(int index) {
+        return BlockEntry.isFramed(frame, leafOffsets[index], head.inlineValueLimit());
+    }
+
     private int valueFrameEnd(int index) {
         for (int i = index + 1; i < valueOffsets.length; i++) {
-            if (isFramed(frame, leafOffsets[i], head.inlineValueLimit())) {
+            if (isFramed(i)) {
                 return valueOffsets[i];
             }
         }
@@ -434,8 +299,7 @@ public final class LedgerBlock {
         byte[] hashes = leafHashes(0, entryCount());
         Hash found = MerkleTree.root(hashes, entryCount());
         if (!found.equals(header.entriesRoot())) {
-            throw corrupt(
-                    file, head, "entries root mismatch: expected " + header.entriesRoot() + ", found " + found, null);
+            throw corrupt("entries root mismatch: expected " + header.entriesRoot() + ", found " + found);
         }
     }
 
@@ -547,7 +411,7 @@ public final class LedgerBlock {
 
     /** Creates the exception for damage of this block. */
     public CorruptionException corrupt(String reason) {
-        return corrupt(file, head, reason, null);
+        return FrameLayout.corrupt(file, head, reason, null);
     }
 
     /** Checks that the block belongs to a ledger. */
@@ -571,19 +435,11 @@ public final class LedgerBlock {
         expect("height", before.blocks(), header.height());
         expect("first sequence", before.entries(), header.firstSequence());
         if (!before.lastHash().equals(header.previousHash())) {
-            throw corrupt(
-                    file,
-                    head,
-                    "block " + header.height() + " does not follow the previous one: expected previous hash "
-                            + before.lastHash() + ", found " + header.previousHash(),
-                    null);
+            throw corrupt("block " + header.height() + " does not follow the previous one: expected previous hash "
+                    + before.lastHash() + ", found " + header.previousHash());
         }
         if (header.timestamp() < before.timestamp()) {
-            throw corrupt(
-                    file,
-                    head,
-                    "timestamp " + header.timestamp() + " is before the previous block's " + before.timestamp(),
-                    null);
+            throw corrupt("timestamp " + header.timestamp() + " is before the previous block's " + before.timestamp());
         }
         return pointBehind();
     }
@@ -601,7 +457,7 @@ public final class LedgerBlock {
 
     private void expect(String what, long expected, long found) throws CorruptionException {
         if (expected != found) {
-            throw corrupt(file, head, what + ": expected " + expected + ", found " + found, null);
+            throw corrupt(what + ": expected " + expected + ", found " + found);
         }
     }
 }

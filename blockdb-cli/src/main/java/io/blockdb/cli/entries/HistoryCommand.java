@@ -1,6 +1,7 @@
 package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.SingleShardGuard;
 import io.blockdb.cli.frame.AtOption;
@@ -27,8 +28,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /** {@code history}: prints every revision of a key. */
 @Command(
@@ -163,5 +166,17 @@ public final class HistoryCommand extends BaseCommand {
             }
         }
         return true;
+    }
+
+    /** Reads a time, such as 2026-12-31T23:59:59Z, as microseconds since the Unix epoch. */
+    private static final class TimeArgument implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            try {
+                return TimeText.parse(text);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(e.getMessage());
+            }
+        }
     }
 }

@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.blockdb.db.Stats;
 import io.blockdb.db.Timings;
 import io.blockdb.server.node.Node;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -11,6 +12,8 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.core.instrument.config.MeterFilter;
+import io.micrometer.core.instrument.config.MeterFilterReply;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.core.metrics.Info;
@@ -181,6 +184,22 @@ public final class Metrics implements AutoCloseable {
     public void close() {
         try (collections) {
             registry.close();
+        }
+    }
+
+    /**
+     * Renames two of Micrometer's metrics to follow Prometheus' naming rules: seconds instead of nanoseconds, and no suffix
+     * {@code _count} outside of histograms.
+     */
+    private static final class PrometheusNameFilter implements MeterFilter {
+        @Override
+        public MeterFilterReply accept(Meter.Id id) {
+            return id.getName().equals("process.cpu.time") ? MeterFilterReply.DENY : MeterFilterReply.NEUTRAL;
+        }
+
+        @Override
+        public Meter.Id map(Meter.Id id) {
+            return id.getName().equals("system.cpu.count") ? id.withName("system.cpus") : id;
         }
     }
 }

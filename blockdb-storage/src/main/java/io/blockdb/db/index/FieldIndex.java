@@ -3,13 +3,11 @@ package io.blockdb.db.index;
 import static io.blockdb.db.index.FieldIndexFiles.ENTRIES;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.compaction.Compaction;
-import io.blockdb.compaction.CompactionJob;
 import io.blockdb.compaction.CompactionOptions;
 import io.blockdb.compaction.CompactionPicker;
 import io.blockdb.db.Options;
@@ -22,12 +20,8 @@ import io.blockdb.memtable.Memtable;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.sstable.SharedSstable;
 import io.blockdb.sstable.SstableCache;
-import io.blockdb.sstable.SstableFormat;
-import io.blockdb.sstable.SstableOptions;
 import io.blockdb.sstable.SstableSink;
-import io.blockdb.sstable.SstableWriter;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,8 +29,6 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * An index that users have declared: memtables and SSTables of its own, in a directory of its own. Its manifest says
@@ -48,30 +40,22 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: one {@link FieldIndexUpdate} at a time adds entries; everything else from any thread.
  */
 public final class FieldIndex implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(FieldIndex.class);
-
-    /** How often, and how long each time, an erasure waits for searches that still read a file. */
-    private static final int READERS_WAITS = 100;
-
-    private static final long READERS_WAIT_MILLIS = 100;
-
     /** An unfinished index records after this many entries how far it has come. */
     private static final long ENTRIES_BETWEEN_RECORDS = 1_000_000;
 
     /** An index gets no memtable larger than this. */
     private static final long MEMTABLE_MAX = 16 << 20;
 
-    private final FileSystem fileSystem;
     private final Path root;
     private final FieldIndexFiles disk;
     private final boolean readOnly;
-    private final long diskReserve;
     private final long memtableMax;
     private final FieldIndexMemory memory;
     private final Ledger ledger;
     private final LsmIndex index;
     private final CompactionPicker picker;
-    private final CompactionJob run;
+    private final FieldSstableWriter writer;
+    private final ObsoleteSstables obsolete;
 
     /** The number of the manifest that was on disk at the open. */
     private final long storedAtOpen;
@@ -103,9 +87,6 @@ public final class FieldIndex implements AutoCloseable {
     @GuardedBy("this")
     private long counted;
 
-    /** Files that are not used any more and could not be deleted. */
-    private final Set<Long> undeleted = ConcurrentHashMap.newKeySet();
-
     /** Whether the index got parts of values that can be erased. */
     private volatile boolean salted;
 
@@ -118,11 +99,11 @@ public final class FieldIndex implements AutoCloseable {
     private FieldIndex(
             Path root, Options options, LsmIndex keys, Ledger ledger, IndexVersion version, long storedAtOpen)
             throws IOException {
-        this.fileSystem = options.environment().fileSystem();
+        FileSystem fileSystem = options.environment().fileSystem();
         this.root = root;
         this.disk = new FieldIndexFiles(fileSystem, root);
         this.readOnly = options.readOnly();
-        this.diskReserve = options.diskReserve();
+        this.obsolete = new ObsoleteSstables(fileSystem, root, disk, readOnly);
         this.memtableMax = Math.min(MEMTABLE_MAX, options.memtableSizeLimit());
         this.memory = keys.fieldMemory();
         this.ledger = ledger;
@@ -132,13 +113,12 @@ public final class FieldIndex implements AutoCloseable {
                 new SstableCache(fileSystem, root, keys.pages().forAnotherDatabase(), options.openSstablesMax()),
                 null,
                 version,
-                this::deleteFile);
+                obsolete::delete);
         // A compaction keeps a hash of each key of the file that it writes, and these keys are short.
         CompactionOptions compaction = new CompactionOptions(
                 options.compactionThreshold(), Math.min(options.sstableSize(), memory.bufferBytes()));
         this.picker = new CompactionPicker(compaction);
-        this.run = new CompactionJob(
-                fileSystem, root, compaction, SstableOptions.DEFAULT, this::newFileNumber, () -> stopping);
+        this.writer = new FieldSstableWriter(root, options, compaction, this::newFileNumber, erased, () -> stopping);
         LedgerPoint recorded = version.reached();
         this.reached = recorded == null
                 ? Ledger.GENESIS
@@ -170,21 +150,6 @@ public final class FieldIndex implements AutoCloseable {
     /** Deletes the files of an index that nobody has open. */
     public static void delete(FileSystem fileSystem, Path root) throws IOException {
         new FieldIndexFiles(fileSystem, root).deleteAll();
-    }
-
-    private void deleteFile(long number) {
-        if (!readOnly) {
-            undeleted.add(number);
-            try {
-                disk.delete(SstableFormat.path(root, number));
-                synchronized (undeleted) {
-                    undeleted.remove(number);
-                    undeleted.notifyAll();
-                }
-            } catch (IOException e) {
-                LOG.warn("a file of an index could not be deleted; the next open tries again: {}", e.toString());
-            }
-        }
     }
 
     /** The end of the part of the ledger that the index contains. */
@@ -266,20 +231,9 @@ public final class FieldIndex implements AutoCloseable {
     /** Writes entries to a file that joins the index with {@link #commitAhead}. */
     void writeAhead(List<FieldEntry> unsorted) throws IOException {
         FieldEntry[] entries = FieldEntry.sorted(unsorted);
-        ByteWriter value = new ByteWriter(16);
         synchronized (files) {
             prepare(unsorted.stream().mapToLong(FieldEntry::bytes).sum());
-            boolean none = erased.isEmpty();
-            ahead.addAll(write(0, writer -> {
-                for (FieldEntry entry : entries) {
-                    if (none || !erased.contains(entry.sequence())) {
-                        byte[] key = ENTRIES.indexKey(entry.key());
-                        value.clear();
-                        IndexValue.encode(value, EntryLeaf.KIND_PUT, 0, entry.value(), null);
-                        writer.add(key, 0, key.length, entry.sequence(), value.array(), 0, value.size());
-                    }
-                }
-            }));
+            ahead.addAll(writer.write(entries));
         }
     }
 
@@ -308,7 +262,7 @@ public final class FieldIndex implements AutoCloseable {
     /** Deletes the files of {@link #writeAhead} that were not committed. */
     void dropAhead() {
         synchronized (files) {
-            ahead.forEach(file -> deleteFile(file.fileNumber()));
+            ahead.forEach(file -> obsolete.delete(file.fileNumber()));
             ahead.clear();
             aheadLost = false;
         }
@@ -428,7 +382,7 @@ public final class FieldIndex implements AutoCloseable {
         prepare(frozen.memtable().memoryBytes());
         List<SstableInfo> written;
         try (EntryCursor entries = frozen.memtable().cursor(ENTRIES)) {
-            written = write(entries, 0, true);
+            written = writer.write(entries, 0, true);
         }
         ledger.sync();
         commit(version.afterFlush(written, ledger.ledgerId(), frozen.reached()), frozen);
@@ -439,60 +393,10 @@ public final class FieldIndex implements AutoCloseable {
     /** Called before new entries are written to a file. */
     @GuardedBy("files")
     private void prepare(long bytes) throws IOException {
-        requireSpace(bytes);
+        writer.requireSpace(bytes);
         if (salted) {
             disk.markSalted();
         }
-    }
-
-    /** Writes the entries of a file. */
-    private interface Content {
-        void writeTo(SstableWriter writer) throws IOException;
-    }
-
-    /** Writes a new file, unless it would be empty. */
-    @GuardedBy("files")
-    private List<SstableInfo> write(int level, Content content) throws IOException {
-        long number = newFileNumber();
-        Path path = SstableFormat.path(root, number);
-        try (SstableWriter writer = new SstableWriter(fileSystem, path, number, SstableOptions.DEFAULT)) {
-            content.writeTo(writer);
-            if (writer.entries() > 0) {
-                return List.of(CompactionJob.info(writer.finish(), level));
-            }
-        }
-        if (fileSystem.exists(path)) {
-            fileSystem.delete(path);
-        }
-        return List.of();
-    }
-
-    /** Writes entries to a new file, without those that were erased. */
-    @GuardedBy("files")
-    private List<SstableInfo> write(EntryCursor entries, int level, boolean inTable) throws IOException {
-        return write(level, writer -> {
-            for (boolean there = entries.first(); there; there = entries.next()) {
-                if (erased.contains(entries.sequence())) {
-                    continue;
-                }
-                byte[] key = entries.keyArray();
-                int offset = entries.keyOffset();
-                int length = entries.keyLength();
-                if (inTable) {
-                    key = ENTRIES.indexKey(key, offset, length);
-                    offset = 0;
-                    length = key.length;
-                }
-                writer.add(
-                        key,
-                        offset,
-                        length,
-                        entries.sequence(),
-                        entries.valueArray(),
-                        entries.valueOffset(),
-                        entries.valueLength());
-            }
-        });
     }
 
     @GuardedBy("files")
@@ -501,31 +405,11 @@ public final class FieldIndex implements AutoCloseable {
             commit(compaction.applyTo(version, compaction.moved()), null);
             return true;
         }
-        requireSpace(2 * compaction.inputBytes());
-        List<EntryCursor> cursors = new ArrayList<>();
-        List<SharedSstable> opened = new ArrayList<>();
         try {
-            for (SstableInfo input : compaction.inputs()) {
-                SharedSstable shared = index.acquire(input);
-                opened.add(shared);
-                cursors.add(shared.table().cursor());
-            }
-            commit(compaction.applyTo(version, run.run(compaction, cursors)), null);
+            commit(compaction.applyTo(version, writer.merge(compaction, index)), null);
             return true;
         } catch (CancellationException e) {
             return false; // The database is being closed.
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
-        } finally {
-            opened.forEach(SharedSstable::close);
-        }
-    }
-
-    private void requireSpace(long needed) throws IOException {
-        long usable = fileSystem.usableSpace(root, needed + diskReserve);
-        if (usable < needed + diskReserve) {
-            throw new IOException("too little disk space for an index: " + usable + " bytes are free, "
-                    + (needed + diskReserve) + " are needed");
         }
     }
 
@@ -548,39 +432,15 @@ public final class FieldIndex implements AutoCloseable {
                 if (!spans(file, sequence) || !has(file, pairs, sequence)) {
                     continue;
                 }
-                requireSpace(file.fileSize());
+                writer.requireSpace(file.fileSize());
                 try (SharedSstable shared = index.acquire(file);
                         EntryCursor entries = shared.table().cursor()) {
-                    List<SstableInfo> left = write(entries, file.level(), false);
-                    undeleted.add(file.fileNumber());
+                    List<SstableInfo> left = writer.write(entries, file.level(), false);
+                    obsolete.expect(file.fileNumber());
                     commit(version.afterErasing(file, left), null);
                 }
             }
-            awaitDeleted();
-        }
-    }
-
-    /** Waits until the files that are not used any more are overwritten and deleted, after their last reader. */
-    private void awaitDeleted() throws IOException {
-        boolean interrupted = false;
-        synchronized (undeleted) {
-            for (int i = 0; i < READERS_WAITS && !undeleted.isEmpty(); i++) {
-                try {
-                    undeleted.wait(READERS_WAIT_MILLIS);
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                }
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
-        for (long number : List.copyOf(undeleted)) {
-            Path path = SstableFormat.path(root, number);
-            if (fileSystem.exists(path)) {
-                throw new IOException(path + " may have parts of an erased value and is not deleted yet");
-            }
-            undeleted.remove(number);
+            obsolete.awaitDeleted();
         }
     }
 

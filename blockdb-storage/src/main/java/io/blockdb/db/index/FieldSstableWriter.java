@@ -1,0 +1,157 @@
+package io.blockdb.db.index;
+
+import static io.blockdb.db.index.FieldIndexFiles.ENTRIES;
+
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.EntryCursor;
+import io.blockdb.compaction.Compaction;
+import io.blockdb.compaction.CompactionJob;
+import io.blockdb.compaction.CompactionOptions;
+import io.blockdb.db.Options;
+import io.blockdb.io.FileSystem;
+import io.blockdb.manifest.SstableInfo;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.sstable.SharedSstable;
+import io.blockdb.sstable.SstableFormat;
+import io.blockdb.sstable.SstableOptions;
+import io.blockdb.sstable.SstableWriter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Writes the SSTables of a {@link FieldIndex}. The caller adds them to the manifest.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class FieldSstableWriter {
+    private final FileSystem fileSystem;
+    private final Path root;
+    private final long diskReserve;
+    private final LongSupplier fileNumbers;
+    private final Set<Long> erased;
+    private final CompactionJob job;
+
+    /**
+     * A writer for the index in a directory.
+     *
+     * @param erased the sequences whose entries are left out; the caller changes the set
+     * @param stopping cancels a merge
+     */
+    FieldSstableWriter(
+            Path root,
+            Options options,
+            CompactionOptions compaction,
+            LongSupplier fileNumbers,
+            Set<Long> erased,
+            BooleanSupplier stopping) {
+        this.fileSystem = options.environment().fileSystem();
+        this.root = root;
+        this.diskReserve = options.diskReserve();
+        this.fileNumbers = fileNumbers;
+        this.erased = erased;
+        this.job = new CompactionJob(fileSystem, root, compaction, SstableOptions.DEFAULT, fileNumbers, stopping);
+    }
+
+    /** Writes sorted entries to a new file of level 0, without those that were erased. */
+    List<SstableInfo> write(FieldEntry[] entries) throws IOException {
+        ByteWriter value = new ByteWriter(16);
+        boolean none = erased.isEmpty();
+        return write(0, writer -> {
+            for (FieldEntry entry : entries) {
+                if (none || !erased.contains(entry.sequence())) {
+                    byte[] key = ENTRIES.indexKey(entry.key());
+                    value.clear();
+                    IndexValue.encode(value, EntryLeaf.KIND_PUT, 0, entry.value(), null);
+                    writer.add(key, 0, key.length, entry.sequence(), value.array(), 0, value.size());
+                }
+            }
+        });
+    }
+
+    /** Writes the entries of a file. */
+    private interface Content {
+        void writeTo(SstableWriter writer) throws IOException;
+    }
+
+    /** Writes a new file, unless it would be empty. */
+    private List<SstableInfo> write(int level, Content content) throws IOException {
+        long number = fileNumbers.getAsLong();
+        Path path = SstableFormat.path(root, number);
+        try (SstableWriter writer = new SstableWriter(fileSystem, path, number, SstableOptions.DEFAULT)) {
+            content.writeTo(writer);
+            if (writer.entries() > 0) {
+                return List.of(CompactionJob.info(writer.finish(), level));
+            }
+        }
+        if (fileSystem.exists(path)) {
+            fileSystem.delete(path);
+        }
+        return List.of();
+    }
+
+    /** Writes entries to a new file, without those that were erased. */
+    List<SstableInfo> write(EntryCursor entries, int level, boolean inTable) throws IOException {
+        return write(level, writer -> {
+            for (boolean there = entries.first(); there; there = entries.next()) {
+                if (erased.contains(entries.sequence())) {
+                    continue;
+                }
+                byte[] key = entries.keyArray();
+                int offset = entries.keyOffset();
+                int length = entries.keyLength();
+                if (inTable) {
+                    key = ENTRIES.indexKey(key, offset, length);
+                    offset = 0;
+                    length = key.length;
+                }
+                writer.add(
+                        key,
+                        offset,
+                        length,
+                        entries.sequence(),
+                        entries.valueArray(),
+                        entries.valueOffset(),
+                        entries.valueLength());
+            }
+        });
+    }
+
+    /** Fails unless the disk has room for more bytes and its reserve. */
+    void requireSpace(long needed) throws IOException {
+        long usable = fileSystem.usableSpace(root, needed + diskReserve);
+        if (usable < needed + diskReserve) {
+            throw new IOException("too little disk space for an index: " + usable + " bytes are free, "
+                    + (needed + diskReserve) + " are needed");
+        }
+    }
+
+    /**
+     * Merges the inputs of a compaction into new files.
+     *
+     * @throws CancellationException if the index is being closed
+     */
+    List<SstableInfo> merge(Compaction compaction, LsmIndex index) throws IOException {
+        requireSpace(2 * compaction.inputBytes());
+        List<EntryCursor> cursors = new ArrayList<>();
+        List<SharedSstable> opened = new ArrayList<>();
+        try {
+            for (SstableInfo input : compaction.inputs()) {
+                SharedSstable shared = index.acquire(input);
+                opened.add(shared);
+                cursors.add(shared.table().cursor());
+            }
+            return job.run(compaction, cursors);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        } finally {
+            opened.forEach(SharedSstable::close);
+        }
+    }
+}

@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Notices why a member does not follow its leader, and repairs what can be repaired: a {@link ApplyStall}, a lack of
- * {@link ReplicationProgress}, or {@link DeadConnectionDetector}. Any other failure lasts until the process ends.
+ * {@link ReplicationProgress}, a dead connection, or a division that Ratis has closed while the member was joining. Any
+ * other failure lasts until the process ends.
  *
  * <p>Threading: {@link #check} and {@link #repair} each in one thread at a time; the other methods in any.
  */
@@ -24,6 +25,7 @@ final class FaultMonitor {
     /** The entries that wait to be applied may take this share of the heap, in all shards together. */
     private static final int BACKLOG_SHARE = 8;
 
+    private final RaftHost host;
     private final String nodeId;
     private final ReplicationGroup group;
     private final MemberChannels channels;
@@ -47,6 +49,7 @@ final class FaultMonitor {
             Executor workers,
             Supplier<Engine> engine,
             Supplier<@Nullable AppliedPoint> applied) {
+        this.host = host;
         this.nodeId = config.nodeId();
         this.group = group;
         this.channels = channels;
@@ -130,12 +133,29 @@ final class FaultMonitor {
         if (applyStall.tick() || failure != null || applyStall.cause() != null) {
             return;
         }
-        if (entered && group.hasStopped()) {
+        if (!group.hasStopped()) {
+            watchdog.check(group.peers().stream().anyMatch(group::isSelf) ? progress.stalledMillis() : 0);
+        } else if (entered) {
             Throwable cause = new IOException("Raft has stopped on this member; the messages before this one say why");
             LOG.error("{} has left its group: {}", nodeId, cause.getMessage());
             fail(cause);
-        } else {
-            watchdog.check(group.peers().stream().anyMatch(group::isSelf) ? progress.stalledMillis() : 0);
+        } else if (!host.isClosing()) {
+            reopen();
+        }
+    }
+
+    /**
+     * Ratis closes a division whose election timeout ends before it has the entry that makes it a member. The leader may
+     * count on its vote by then, so the division must come back with the same id and log.
+     */
+    private void reopen() {
+        String name = GroupIds.name(group.shard());
+        LOG.warn("Raft has stopped on {} while it was joining {}, and is started again", nodeId, name);
+        try {
+            restart();
+        } catch (IOException e) {
+            LOG.error("{} cannot start Raft again for {}", nodeId, name, e);
+            fail(e);
         }
     }
 

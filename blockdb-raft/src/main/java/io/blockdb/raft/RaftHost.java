@@ -158,6 +158,10 @@ final class RaftHost {
         return Objects.requireNonNull(members.get(0)).gate().isOpen();
     }
 
+    boolean isClosing() {
+        return closing;
+    }
+
     /** The replica of a shard, or null. */
     @Nullable
     RaftMember member(int shard) {

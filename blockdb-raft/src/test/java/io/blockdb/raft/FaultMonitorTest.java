@@ -152,6 +152,26 @@ class FaultMonitorTest {
         }
     }
 
+    /** Neither member can serve without the vote of the other. */
+    @Test
+    void aDivisionThatRatisClosesBeforeItsMemberServesIsOpenedAgain() throws IOException {
+        try (Members members = new Members(root, "a", "b")) {
+            members.startAll();
+            put(members.database("a"), "before");
+            members.stop("a");
+            members.stop("b");
+            RaftMember waiting = members.start("b");
+            Members.await("b has its division", () -> waiting.group().division() != null);
+            members.division("b").close();
+
+            members.start("a");
+            put(members.database("b"), "after");
+            assertNull(waiting.failure());
+            assertEquals(0, waiting.restarts(), "restarts by the watchdog");
+            members.assertIdentical();
+        }
+    }
+
     @Test
     void aPortThatIsTakenIsNamed() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());

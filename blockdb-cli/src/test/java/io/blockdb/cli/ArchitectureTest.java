@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Checks the command line's row in the table of ARCHITECTURE.md: it uses only the engine's public classes. */
+/** Checks that the command line keeps its layers, and uses only the engine's public classes. */
 class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())

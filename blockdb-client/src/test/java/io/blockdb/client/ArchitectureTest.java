@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the client's row in the table of ARCHITECTURE.md: from the engine it uses only types that need nothing but
+ * Checks that the client uses only those types of the engine that need nothing but
  * the JDK.
  */
 class ArchitectureTest {

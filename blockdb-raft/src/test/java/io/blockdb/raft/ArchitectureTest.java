@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks this module's part of the rules in ARCHITECTURE.md: who may use whom, and the sizes of packages and files. */
+/** Checks who may use whom, and the sizes of packages and files. */
 class ArchitectureTest {
     private static final Path ROOT = Path.of("src/main/java/io/blockdb");
 

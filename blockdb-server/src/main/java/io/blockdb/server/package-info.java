@@ -1,4 +1,10 @@
-/** The HTTP server: resources, configuration, security and metrics. This is the only module that depends on Javalin. */
+/**
+ * The server: its command, its start and stop, and how it joins a cluster.
+ *
+ * <p>Each of its parts may use those before it: {@code config}, {@code security.tls}, {@code node}, {@code security},
+ * {@code metrics}, {@code feed}, {@code anchors}, {@code ledgers}, {@code transactions}, {@code net}, and the faces
+ * {@code redis}, {@code grpc} and {@code http}. No face uses another.
+ */
 @NullMarked
 package io.blockdb.server;
 

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the server's part of the rules in ARCHITECTURE.md: allowed imports, file sizes and visibility. */
+/** Checks the server's allowed imports, file sizes and visibility. */
 class ArchitectureTest {
     private static final String ROOT = "io.blockdb.server";
 

@@ -1,4 +1,9 @@
-/** Authentication and authorization. */
+/**
+ * Authentication and authorization.
+ *
+ * <p>{@code CallerAuthenticator} admits a caller. A face reaches data only through the {@code AccessGuard} of its
+ * caller. docs/auth.md says when rights are checked.
+ */
 @NullMarked
 package io.blockdb.server.security;
 

@@ -1,6 +1,9 @@
 /**
  * Keys, checkpoints and receipts: what is signed, when, and what was signed before.
  *
+ * <p>{@code Checkpointer} signs, {@code SigningKeySelector} chooses the key, and {@code LocalAnchor} remembers what was
+ * signed. {@code ReceiptFactory} makes receipts.
+ *
  * <p>Not API: it may change without notice. Programs use {@code io.blockdb.db}.
  */
 @NullMarked

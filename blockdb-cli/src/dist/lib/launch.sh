@@ -105,6 +105,55 @@ find_java() {
     return 1
 }
 
+# read_user_options: stores in $user_options what the user tells the JVM, in variables and in the files that they name.
+read_user_options() {
+    user_options=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${BLOCKDB_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+    set -f
+    for option in $user_options; do
+        case $option in
+            @*) file=${option#@} ;;
+            -XX:VMOptionsFile=* | -XX:Flags=*) file=${option#*=} ;;
+            *) continue ;;
+        esac
+        [ -f "$file" ] && [ -r "$file" ] || continue # the JVM reports that, and only it may read a pipe
+        while IFS= read -r line || [ -n "$line" ]; do
+            user_options="$user_options ${line%%#*}"
+        done <"$file"
+    done
+    set +f
+}
+
+# prefer OPTION...: adds -XX options to $java_options, except those that the user has set. The JVM would let them
+# override the user's JAVA_TOOL_OPTIONS and JDK_JAVA_OPTIONS.
+prefer() {
+    for option in "$@"; do
+        name=${option#-XX:}
+        name=${name#[+-]}
+        case $user_options in
+            *[:\ +-]"${name%%=*}"*) ;;
+            *) java_options="$java_options $option" ;;
+        esac
+    done
+}
+
+# prefer_collector OPTION: adds it unless the user has chosen a collector. The JVM does not start with two.
+prefer_collector() {
+    case $user_options in
+        *+UseSerialGC* | *+UseParallelGC* | *+UseG1GC* | *+UseZGC* | *+UseShenandoahGC* | *+UseEpsilonGC*) ;;
+        *+AggressiveHeap*) ;; # chooses the parallel collector
+        *) prefer "$1" ;;
+    esac
+}
+
+# user_chose_archive: whether the user's options decide about class archives. JDK 25 does not start with them and ours.
+user_chose_archive() {
+    case $user_options in
+        *-Xshare:* | *SharedArchiveFile=* | *SharedClassListFile=* | *DumpLoadedClassList=*) ;;
+        *ArchiveClassesAtExit=* | *AOTCache* | *AOTMode=* | *AOTConfiguration=*) ;;
+        *) return 1 ;;
+    esac
+}
+
 # java_flags WORK: stores the JVM options for one command in $java_options. WORK is short (compile little, start fast),
 # long, or server. A server uses half of the memory of the machine or container for the heap, and leaves the rest for
 # cached files. It ends when it runs out of memory, so that a supervisor can restart it, and it writes no performance
@@ -113,21 +162,25 @@ java_flags() {
     java_options='-Dfile.encoding=UTF-8 -Dstdin.encoding=UTF-8 -Dstdout.encoding=UTF-8 -Dstderr.encoding=UTF-8'
     java_options="$java_options -Dsun.stdout.encoding=UTF-8 -Dsun.stderr.encoding=UTF-8"
     java_options="$java_options -Dchronicle.analytics.disable=true"
+    read_user_options
     case $1 in
-        short) java_options="$java_options -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData" ;;
-        long) java_options="$java_options -XX:+UseParallelGC" ;;
+        short)
+            prefer_collector -XX:+UseSerialGC
+            prefer -XX:TieredStopAtLevel=1 -XX:-UsePerfData
+            ;;
+        long) prefer_collector -XX:+UseParallelGC ;;
         server)
-            java_options="$java_options -XX:+UseG1GC -XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError"
-            java_options="$java_options -XX:+PerfDisableSharedMem"
+            prefer_collector -XX:+UseG1GC
+            prefer -XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem
             # With its default limits for inlining, the JIT compiler keeps a processor busy for a long time after a start.
-            java_options="$java_options -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9"
+            prefer -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9
             ;;
     esac
     if [ "$java_major" -ge 23 ]; then # Chronicle Bytes works on memory through Unsafe
         java_options="$java_options --sun-misc-unsafe-memory-access=allow"
     fi
     if [ "$java_major" -ge 25 ]; then
-        java_options="$java_options -XX:+UseCompactObjectHeaders"
+        prefer -XX:+UseCompactObjectHeaders
     fi
 }
 

@@ -22,9 +22,8 @@ import io.blockdb.cli.entries.WatchCommand;
 import io.blockdb.cli.frame.AttachedValueCheck;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.CliSession;
-import io.blockdb.cli.frame.EngineSettings;
+import io.blockdb.cli.frame.ConnectionSettings;
 import io.blockdb.cli.frame.RootCommand;
-import io.blockdb.cli.frame.ServerSettings;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.proofs.AuditCommand;
@@ -117,8 +116,9 @@ public final class CommandTree {
     private static CommandLine tree(CliSession session, @Nullable Set<String> given) {
         RootCommand root = new RootCommand(session);
         CommandLine line = new CommandLine(root);
-        if (given == null || ServerSettings.appliesTo(session, given)) {
-            line.getCommandSpec().addMixin("server", CommandSpec.forAnnotatedObject(root.serverSettings()));
+        root.addSettingsTo(line.getCommandSpec());
+        if (given == null || ConnectionSettings.appliesTo(session, given)) {
+            root.serverSettings().addTo(line.getCommandSpec());
         }
         for (List<String> group : GROUPS.values()) {
             for (String name : group) {
@@ -127,9 +127,14 @@ public final class CommandTree {
                 }
             }
         }
+        UsageMessageSpec usage = line.getCommandSpec().usageMessage();
+        if (given == null || given.contains("--help") || given.contains("-h")) {
+            List<String> footer = new ArrayList<>(root.settingsHelp());
+            footer.addAll(List.of(usage.footer()));
+            usage.footer(footer.toArray(new String[0]));
+        }
         configure(line);
         if (given == null) { // only the whole tree is ever printed
-            UsageMessageSpec usage = line.getCommandSpec().usageMessage();
             usage.sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING, help -> "");
             usage.sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandTree::groups);
         }
@@ -256,15 +261,6 @@ public final class CommandTree {
                     .preprocessor(new AttachedValueCheck())
                     .description("Show the versions of this program and its JVM.")
                     .build());
-            List<String> both = new ArrayList<>();
-            both.add("");
-            both.add("Settings of the engine, before or after the command:");
-            both.addAll(List.of(EngineSettings.help()));
-            both.add("");
-            both.add("With --url, settings of the connection:");
-            both.addAll(List.of(ServerSettings.help()));
-            both.addAll(List.of(usage.footer()));
-            usage.footer(both.toArray(new String[0]));
         } else {
             usage.synopsisHeading("Usage: ").abbreviateSynopsis(true);
             usage.optionListHeading("%nOptions:%n");

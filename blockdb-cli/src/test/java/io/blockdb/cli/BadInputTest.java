@@ -159,22 +159,18 @@ final class BadInputTest {
     @Test
     void settingsOfTheEngine() {
         refused(
-                "--wal-sync-interval: '-1' is not a whole number from 0 to 1099511627776",
+                "--wal-sync-interval must be a time from 0s to 36500d (a number alone is milliseconds), found '-1'",
                 "put",
                 "k",
                 "v",
                 "--wal-sync-interval=-1");
+        refused("--memtable-size must be a size from 4KB to 16GB, found '64XB'", "--memtable-size", "64XB", "stats");
         refused(
-                "--memtable-size: '64XB' is not a size: write bytes, or a number with KB, MB or GB",
-                "--memtable-size",
-                "64XB",
-                "stats");
-        refused(
-                "--compaction-threshold: compaction_threshold must be 2 to 100, is 1",
+                "--compaction-threshold must be a whole number from 2 to 100, found '1'",
                 "stats",
                 "--compaction-threshold=1");
         cli.set("BLOCKDB_BLOCKCHAIN_BATCH_SIZE", "0");
-        refused("BLOCKDB_BLOCKCHAIN_BATCH_SIZE: blockchain_batch_size must be 1 to 100000, is 0", "stats");
+        refused("BLOCKDB_BLOCKCHAIN_BATCH_SIZE must be a whole number from 1 to 100000, found '0'", "stats");
     }
 
     @Test

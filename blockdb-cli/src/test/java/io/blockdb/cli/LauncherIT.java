@@ -121,6 +121,74 @@ final class LauncherIT {
     }
 
     @Test
+    void bothProgramsStartWithTheCollectorThatTheUserChose() throws Exception {
+        Map<String, String> environment = new HashMap<>(environment());
+        environment.put("BLOCKDB_CDS", "use");
+        environment.put("BLOCKDB_JAVA_OPTS", "-XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:+PrintCommandLineFlags");
+        for (String program : List.of("bin/blockdb-cli", "bin/blockdb-server")) {
+            Outcome outcome = run(environment, DISTRIBUTION.resolve(program).toString(), "--version");
+
+            assertEquals(0, outcome.exit, outcome.out + outcome.err);
+            assertTrue(outcome.out.contains("-XX:+UseParallelGC"), outcome.out);
+        }
+    }
+
+    @Test
+    void leavesOutItsOwnOptionsWhereTheUserHasDecided() throws Exception {
+        String file = Files.writeString(temp.resolve("options"), "# -XX:MaxInlineLevel=1\n-XX:+UseZGC")
+                .toString();
+        for (String variable : List.of("BLOCKDB_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")) {
+            for (String choice : List.of("-XX:+UseZGC", "-XX:VMOptionsFile=" + file, "@" + file)) {
+                String server = javaArguments(variable, choice + " -XX:MaxRAMPercentage=75", "blockdb-server");
+                assertFalse(server.contains("UseG1GC") || server.contains("MaxRAMPercentage=50"), server);
+                assertTrue(server.contains("-XX:MaxInlineLevel=9"), server);
+                assertFalse(
+                        javaArguments(variable, choice, "blockdb-cli", "get").contains("UseSerialGC"));
+                assertFalse(
+                        javaArguments(variable, choice, "blockdb-cli", "verify").contains("UseParallelGC"));
+            }
+        }
+        String other = "-XX:+UseMaximumCompactionOnSystemGC";
+        assertTrue(javaArguments("BLOCKDB_JAVA_OPTS", other, "blockdb-server").contains("-XX:+UseG1GC"));
+    }
+
+    @Test
+    void findsTheCommandAfterOptionsWithAndWithoutValues() throws Exception {
+        String slow = javaArguments("X", "", "blockdb-cli", "--debug", "--signer", "get", "--timeout=1", "verify");
+        assertTrue(slow.contains("-XX:+UseParallelGC"), slow);
+        String quick = javaArguments("X", "", "blockdb-cli", "-d", "verify", "get", "verify");
+        assertTrue(quick.contains("-XX:+UseSerialGC"), quick);
+    }
+
+    /** The arguments that a launcher gives to a JVM, which only prints them. */
+    private String javaArguments(String variable, String value, String... command) throws Exception {
+        Path jdk = temp.resolve("printing jdk");
+        if (!Files.exists(jdk)) {
+            Files.createSymbolicLink(Files.createDirectories(jdk.resolve("bin")).resolve("java"), Path.of("/bin/echo"));
+            Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
+        }
+        String[] words = command.clone();
+        words[0] = DISTRIBUTION.resolve("bin").resolve(words[0]).toString();
+        Outcome outcome =
+                run(Map.of("JAVA_HOME", jdk.toString(), "PATH", TOOLS, "BLOCKDB_CDS", "off", variable, value), words);
+        assertEquals(0, outcome.exit, outcome.err);
+        return outcome.out;
+    }
+
+    @Test
+    @Tag("full")
+    void leavesOutItsArchiveIfTheUserDecidesAboutArchives() throws Exception {
+        Map<String, String> environment = new HashMap<>(environment());
+        environment.put("BLOCKDB_CDS", "use");
+        environment.put("JAVA_TOOL_OPTIONS", "-Xshare:off -XX:+PrintCommandLineFlags");
+
+        Outcome outcome = run(environment, launcher(DISTRIBUTION).toString(), "--version");
+
+        assertEquals(0, outcome.exit, outcome.out + outcome.err);
+        assertFalse(outcome.out.contains("SharedArchiveFile") || outcome.out.contains("AOTCache"), outcome.out);
+    }
+
+    @Test
     @Tag("full")
     void startsFromTheClassDataArchiveThatTheBuildHasMade() throws Exception {
         assertTrue(loadedFrom(DISTRIBUTION).contains("shared objects file"));

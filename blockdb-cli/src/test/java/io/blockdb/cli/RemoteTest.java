@@ -338,7 +338,8 @@ class RemoteTest {
                                 + " instead");
         cli.run("--url", "http://localhost/?a=b", "get", "k")
                 .failed(2, "Error: --url 'http://localhost/?a=b': nothing may follow the path");
-        cli.run("--timeout", "never", "get", "k").failed(2, "Error: --timeout: 'never' is not a number of seconds");
+        cli.run("--timeout", "never", "get", "k")
+                .failed(2, "Error: --timeout must be a number of seconds from 0.001 to 86400, found 'never'");
         cli.run("--memtable-size", "1MB", "get", "k")
                 .failed(2, "Error: the server has its own settings of the engine: leave them out with --url");
     }

@@ -80,7 +80,7 @@ class SignerCommandsTest {
     @Test
     void aCommandSignsForADirectoryAndItsRestoredBackupButNotForAnAuditor() throws Exception {
         SignerScript script = new SignerScript(temp.resolve("signer"));
-        assertFails("--signer: a signer must be vault:", cli.run("put", "k", "v", "--signer", "command:sign"));
+        assertFails("--signer must be vault:", cli.run("put", "k", "v", "--signer", "command:sign"));
         assertFalse(Files.exists(cli.directory()));
         ok(cli.set("BLOCKDB_SIGNER", script.address()).run("put", "k", "v"));
         String key = ok(cli.run("key"));

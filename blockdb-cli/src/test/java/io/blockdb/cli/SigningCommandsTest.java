@@ -229,7 +229,9 @@ final class SigningCommandsTest {
                 Files.readString(cli.directory().resolve("keys/ANCHOR")),
                 Files.readString(temp.resolve("other/anchor")));
         cli.run("checkpoint", "--checkpoint-interval", "x")
-                .failed(2, "Error: --checkpoint-interval: 'x' is not a whole number from 0 to 1099511627776");
+                .failed(
+                        2,
+                        "Error: --checkpoint-interval must be a time from 0s to 365d (a number alone is seconds), found 'x'");
         assertFalse(cli.run("--help").done().isEmpty());
         CliHarness.Result wrong = cli.run("put", "m", "v", "--receipt", file("m.json"), "--signing-key", file("none"));
         assertEquals(3, wrong.exit());

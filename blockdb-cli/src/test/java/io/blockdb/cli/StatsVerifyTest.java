@@ -64,6 +64,18 @@ final class StatsVerifyTest {
     }
 
     @Test
+    void settingsAcceptTheValuesOfTheServerAndThoseOfEarlierCommands() {
+        cli.set("BLOCKDB_CHECKPOINT_INTERVAL", "30s").set("BLOCKDB_WAL_SYNC_INTERVAL", "2s");
+        assertTrue(cli.run("stats").done().contains("WAL sync interval: 2000 ms"));
+        assertTrue(
+                cli.run("stats", "--wal-sync-interval", "1099511627776").done().contains(": 1099511627776 ms"));
+        cli.run("stats", "--signer", "").done();
+        cli.run("stats", "--signing-key", "").failed(2, "Error: --signing-key: the name of a file is missing");
+        cli.run("stats", "--vault-ca", "~ca.pem", "--signer", "command:/bin/false")
+                .done();
+    }
+
+    @Test
     void statsShowUsedAndFreeDiskSpace() throws Exception {
         cli.run("put", "k", "v".repeat(5000)).done();
         Path kept = cli.directory().resolve("quarantine").resolve("old");

@@ -21,19 +21,6 @@ import org.junit.jupiter.api.Test;
 /** The formats of sizes, times, words and bytes. */
 final class TextFormsTest {
     @Test
-    void sizesAreReadWithAndWithoutUnits() {
-        assertEquals(0, Sizes.parse("0"));
-        assertEquals(65536, Sizes.parse("65536"));
-        assertEquals(64 << 10, Sizes.parse("64KB"));
-        assertEquals(64 << 20, Sizes.parse("64 mb"));
-        assertEquals(2L << 30, Sizes.parse(" 2GB "));
-        assertEquals(3L << 40, Sizes.parse("3TB"));
-        for (String bad : List.of("", "MB", "-1", "1.5MB", "64M", "64XB", "9999999999999999999", "9999999999TB")) {
-            assertThrows(UsageException.class, () -> Sizes.parse(bad), bad);
-        }
-    }
-
-    @Test
     void sizesAreWrittenInTheLargestUnit() {
         assertEquals("0 B", Sizes.format(0));
         assertEquals("1023 B", Sizes.format(1023));

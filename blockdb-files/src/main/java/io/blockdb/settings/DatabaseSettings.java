@@ -82,14 +82,14 @@ public final class DatabaseSettings {
             .flag("--signing-key")
             .variable("BLOCKDB_SIGNING_KEY")
             .help(
-                    "File of the private key that signs checkpoints (PKCS #8). \"\" uses a key that is generated for the ledger and",
+                    "File of the private key that signs checkpoints (PKCS #8). Without it, a key is generated for the ledger and",
                     "directory.");
     public static final Setting<Optional<Path>> ANCHOR_PATH = TABLE.declare("anchor_path", PATH_OR_NONE, "")
             .flag("--anchor-path")
             .variable("BLOCKDB_ANCHOR_PATH")
             .help(
                     "A second file, preferably on another disk, that records the newest signed checkpoint. It prevents a data",
-                    "directory restored from an old backup from signing a conflicting history. \"\" turns it off.");
+                    "directory restored from an old backup from signing a conflicting history.");
     public static final Setting<Duration> CHECKPOINT_INTERVAL = TABLE.declare(
                     "checkpoint_interval", time(Duration.ZERO, Duration.ofDays(365), Duration.ofSeconds(1)), "60")
             .flag("--checkpoint-interval")
@@ -112,8 +112,8 @@ public final class DatabaseSettings {
             .variable("BLOCKDB_SIGNER")
             .outbound()
             .help(
-                    "A signing key outside the process: \"vault:https://HOST:8200/v1/transit/keys/NAME\" or \"command:/PATH\".",
-                    "\"\" signs with a key file. See docs/signing-keys.md.");
+                    "A signing key outside the process: \"vault:URL\" or \"command:/PATH\". Without it, a key file signs.",
+                    "See docs/signing-keys.md.");
     public static final Setting<Optional<String>> PREVIOUS_SIGNER = TABLE.declare(
                     "previous_signer", orNone(new SignerAddressType()), "")
             .flag("--previous-signer")
@@ -131,7 +131,7 @@ public final class DatabaseSettings {
             .flag("--vault-token-file")
             .variable("BLOCKDB_VAULT_TOKEN_FILE")
             .outbound()
-            .help("File with the token for Vault, which is read for each call. \"\" takes the token from VAULT_TOKEN.");
+            .help("File with the token for Vault, which is read for each call. Without it, VAULT_TOKEN has the token.");
     public static final Setting<String> VAULT_TOKEN = TABLE.declare("vault_token", ANY_TEXT, "")
             .variable("VAULT_TOKEN")
             .secret()
@@ -140,7 +140,7 @@ public final class DatabaseSettings {
             .flag("--vault-ca")
             .variable("BLOCKDB_VAULT_CA", "VAULT_CACERT")
             .outbound()
-            .help("PEM file of the authorities that issue Vault's certificate. \"\" trusts those that Java trusts.");
+            .help("PEM file of the authorities that issue Vault's certificate. Without it, Java's authorities count.");
 
     private DatabaseSettings() {}
 

@@ -13,7 +13,8 @@ class QuantitiesTest {
         assertEquals(Optional.of(64L << 10), Quantities.bytes("64KB"));
         assertEquals(Optional.of(64L << 20), Quantities.bytes(" 64 mb "));
         assertEquals(Optional.of(3L << 40), Quantities.bytes("3TB"));
-        for (String none : new String[] {"", "MB", "-1", "1.5MB", "1XB", "999999999999999TB", "9999999999999999999"}) {
+        for (String none :
+                new String[] {"", "MB", "-1", "1.5MB", "1XB", "64M", "999999999999999TB", "9999999999999999999"}) {
             assertEquals(Optional.empty(), Quantities.bytes(none), none);
         }
     }

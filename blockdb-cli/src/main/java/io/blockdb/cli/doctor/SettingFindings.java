@@ -1,7 +1,7 @@
 package io.blockdb.cli.doctor;
 
+import io.blockdb.cli.frame.EffectiveSetting;
 import io.blockdb.cli.frame.RootCommand;
-import io.blockdb.cli.frame.Setting;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.text.Spelling;
 import java.util.ArrayList;
@@ -27,9 +27,10 @@ final class SettingFindings {
     static List<Finding> all(RootCommand root, Streams streams) {
         List<Finding> findings = new ArrayList<>();
         List<String> known = new ArrayList<>(OF_LAUNCHERS);
-        for (Setting setting : root.list()) {
-            known.add(setting.variable());
-            findings.add(Finding.ok(SECTION, setting.name(), setting.value() + " (" + setting.origin() + ")"));
+        for (EffectiveSetting setting : root.list()) {
+            setting.variables().stream().filter(name -> name.startsWith(PREFIX)).forEach(known::add);
+            String value = setting.value().isEmpty() ? "not set" : setting.value();
+            findings.add(Finding.ok(SECTION, setting.name(), value + " (" + setting.origin() + ")"));
         }
         for (Map.Entry<String, String> each : new TreeMap<>(streams.environment()).entrySet()) {
             String name = each.getKey();

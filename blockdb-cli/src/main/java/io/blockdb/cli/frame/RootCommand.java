@@ -8,6 +8,8 @@ import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.db.Options;
 import io.blockdb.io.UserPath;
+import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.settings.Setting;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -17,8 +19,8 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
@@ -51,21 +53,21 @@ import picocli.CommandLine.Spec;
             "variable. With NO_COLOR or TERM=dumb, colors are off unless --color always is given."
         })
 public final class RootCommand implements Callable<Integer> {
-    private static final String DEFAULT_DIRECTORY = "./blockdb_data";
+    private static final Setting<Path> DATA_DIR = DatabaseSettings.DATA_DIR;
+    private static final String DATA_DIR_VARIABLE = DATA_DIR.variables().get(0);
 
     private final CliSession session;
 
     @Spec
     private CommandSpec spec;
 
-    @Option(
-            names = {"-d", "--data-dir"},
-            paramLabel = "DIR",
-            scope = ScopeType.INHERIT,
-            converter = PathText.DirectoryConverter.class,
-            preprocessor = AttachedValueCheck.Directory.class,
-            description = "The database directory; default: $BLOCKDB_DATA_DIR, else " + DEFAULT_DIRECTORY + ".")
-    private @Nullable Path dataDirectory;
+    private final OptionSpec directoryOption = SettingOptions.option(DATA_DIR)
+            .type(Path.class)
+            .converters(new PathText.DirectoryConverter())
+            .preprocessor(new AttachedValueCheck.Directory())
+            .description(
+                    "The database directory; default: $" + DATA_DIR_VARIABLE + ", else " + DATA_DIR.standard() + ".")
+            .build();
 
     @Option(
             names = "--color",
@@ -77,13 +79,34 @@ public final class RootCommand implements Callable<Integer> {
     @Option(names = "--debug", scope = ScopeType.INHERIT, description = "Show the stack trace of an error.")
     private boolean debug;
 
-    @Mixin
-    private EngineSettings settings;
-
-    private final ServerSettings server = new ServerSettings();
+    private final SettingOptions settings;
+    private final ConnectionSettings server;
 
     public RootCommand(CliSession session) {
+        List<Setting<?>> ofEngine = new ArrayList<>(DatabaseSettings.TABLE.settings());
+        ofEngine.remove(DATA_DIR);
         this.session = session;
+        this.settings = new SettingOptions(ofEngine, session.streams());
+        this.server = new ConnectionSettings(session.streams());
+    }
+
+    /** Gives the program the options of the directory and the engine. */
+    public void addSettingsTo(CommandSpec program) {
+        program.addOption(directoryOption);
+        settings.addTo(program);
+    }
+
+    /** The lines about the settings in the help of the whole program. */
+    public List<String> settingsHelp() {
+        List<String> lines = new ArrayList<>(List.of("", "Settings of the engine, before or after the command:"));
+        lines.addAll(settings.help());
+        lines.addAll(List.of("", "With --url, settings of the connection:"));
+        lines.addAll(server.help());
+        return lines;
+    }
+
+    private @Nullable Path dataDirectory() {
+        return directoryOption.getValue();
     }
 
     @Override
@@ -109,7 +132,7 @@ public final class RootCommand implements Callable<Integer> {
     /**
      * The settings of the connection to a server. They are parsed only if an argument or a variable concerns a server.
      */
-    public ServerSettings serverSettings() {
+    public ConnectionSettings serverSettings() {
         return server;
     }
 
@@ -121,14 +144,14 @@ public final class RootCommand implements Callable<Integer> {
     @Nullable
     public String url() {
         String given = server.url();
-        if (given != null && dataDirectory != null) {
+        if (given != null && dataDirectory() != null) {
             throw new UsageException("--url and --data-dir name two databases: give one of them");
         }
-        String variable = session.streams().variable(ServerSettings.URL_VARIABLE);
-        if (given != null || dataDirectory != null || variable.isEmpty()) {
+        String variable = session.streams().variable(ConnectionSettings.URL_VARIABLE);
+        if (given != null || dataDirectory() != null || variable.isEmpty()) {
             return given;
         }
-        if (!session.streams().variable("BLOCKDB_DATA_DIR").isEmpty()) {
+        if (!session.streams().variable(DATA_DIR_VARIABLE).isEmpty()) {
             throw new UsageException(
                     "BLOCKDB_URL and BLOCKDB_DATA_DIR name two databases: unset one of them, or use --url or"
                             + " --data-dir");
@@ -161,17 +184,17 @@ public final class RootCommand implements Callable<Integer> {
      * @throws UsageException if no directory can have such a name
      */
     public Path directory() {
-        Path directory = dataDirectory;
+        Path directory = dataDirectory();
         DatabaseProvider shared = session.shared();
         if (directory == null && shared != null) {
             directory = shared.directory();
         }
         if (directory == null) {
-            String variable = session.streams().variable("BLOCKDB_DATA_DIR");
             try {
-                directory = UserPath.of(variable.isEmpty() ? DEFAULT_DIRECTORY : variable);
+                directory = UserPath.of(
+                        SettingOptions.find(session.streams(), DATA_DIR, null).value());
             } catch (InvalidPathException e) {
-                throw new UsageException("BLOCKDB_DATA_DIR: " + e.getMessage());
+                throw new UsageException(DATA_DIR_VARIABLE + ": " + e.getMessage());
             }
         }
         if (directory.toString().isEmpty()) {
@@ -181,26 +204,23 @@ public final class RootCommand implements Callable<Integer> {
     }
 
     /** All settings of the command line, each with the origin of its value. */
-    public List<Setting> list() {
+    public List<EffectiveSetting> list() {
         Streams streams = session.streams();
-        List<Setting> list = new ArrayList<>();
-        list.add(Setting.of(
-                streams,
-                "data-dir",
-                dataDirectory == null && session.shared() == null
-                        ? null
-                        : directory().toString(),
-                DEFAULT_DIRECTORY));
+        List<EffectiveSetting> list = new ArrayList<>();
+        boolean named = dataDirectory() != null || session.shared() != null;
+        list.add(SettingOptions.find(streams, DATA_DIR, named ? directory().toString() : null));
         list.addAll(server.list(streams));
-        list.add(Setting.of(streams, "output", null, "by command"));
-        list.add(Setting.of(streams, "color", colour == null ? null : colour.toString(), "auto"));
-        list.addAll(settings.list(streams));
+        list.add(EffectiveSetting.of(streams, "output", List.of("BLOCKDB_OUTPUT"), null, "by command"));
+        list.add(EffectiveSetting.of(
+                streams, "color", List.of("BLOCKDB_COLOR"), colour == null ? null : colour.toString(), "auto"));
+        list.addAll(settings.list());
         return list;
     }
 
     /** The engine's options, from the command line and the environment. */
     public Options options() {
-        return settings.options(session.streams());
+        // A command must not erase anything on the side, least of all one that is about to place a hold.
+        return DatabaseSettings.options(settings).withBackgroundErasure(false);
     }
 
     /**
@@ -214,7 +234,7 @@ public final class RootCommand implements Callable<Integer> {
             String url = url();
             return url == null ? new OneShotDatabaseProvider(directory(), options(), session.messages()) : server(url);
         }
-        if (dataDirectory != null || settings.given() || server.given()) {
+        if (dataDirectory() != null || settings.given() || server.given()) {
             throw new UsageException(
                     "the session has a database open: leave the session to use another directory or" + " setting");
         }

@@ -24,7 +24,7 @@ public final class TypoSuggestions {
             for (OptionSpec option : command.getCommandSpec().options()) {
                 known.addAll(List.of(option.names()));
             }
-            known.addAll(ServerSettings.NAMES); // a command has these options only if an argument names one
+            known.addAll(ConnectionSettings.names()); // a command has these options only if an argument names one
         } else if (command.getSubcommands().isEmpty()) {
             return "unexpected argument '" + word + "'";
         } else {

@@ -128,11 +128,6 @@ public final class SegmentRepairPlan {
         return there;
     }
 
-    /** Number of blocks taken from the copy. */
-    public int blocksTaken() {
-        return patches.size();
-    }
-
     void header(SegmentFormat.Header made) {
         header = made;
     }

@@ -13,8 +13,4 @@ final class CommandException extends RuntimeException {
     static CommandException syntax() {
         return new CommandException("ERR syntax error");
     }
-
-    static CommandException notAnInteger() {
-        return new CommandException(NOT_AN_INTEGER);
-    }
 }

@@ -15,7 +15,7 @@ public final class Version implements IVersionProvider {
 
     /** The commit of the build, with {@code -dirty} if there were uncommitted changes, or {@code unknown}. */
     public static String revision() {
-        try (InputStream in = Version.class.getResourceAsStream("revision.txt")) {
+        try (InputStream in = Version.class.getResourceAsStream("/io/blockdb/cli/revision.txt")) {
             String text = in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
             return text.isEmpty() ? "unknown" : text;
         } catch (IOException e) {

@@ -10,7 +10,7 @@ class ArchitectureTest extends ModuleRules {
 
     private static final Map<String, List<String>> MAY_USE = Map.of(
             "input", List.of(),
-            "text", List.of("base", "input", "service"),
+            "text", List.of("base", "input", "db", "service"),
             "settings", List.of("io", "proof", "signers", "db"),
             "rows", List.of("base", "input", "text", "db"),
             "imports", List.of("base", "text", "rows", "db", "service"),

@@ -6,13 +6,10 @@ import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.db.DiskUse;
-import io.blockdb.db.Options;
-import io.blockdb.db.Stats;
+import io.blockdb.text.Statistic;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,48 +34,6 @@ import picocli.CommandLine.Option;
             "  blockdb-cli stats --watch 5 --output csv >> figures.csv"
         })
 public final class StatsCommand extends BaseCommand {
-    private static final List<Column> COLUMNS = List.of(
-            Column.text("data_directory", ""),
-            Column.number("memtable_size_limit", ""),
-            Column.number("wal_sync_interval", ""),
-            Column.number("compaction_threshold", ""),
-            Column.number("blockchain_batch_size", ""),
-            Column.text("ledger_id", ""),
-            Column.number("blocks", ""),
-            Column.number("synced_blocks", ""),
-            Column.number("entries", ""),
-            Column.text("head_hash", ""),
-            Column.time("head_timestamp", ""),
-            Column.number("signed_blocks", ""),
-            Column.time("signed_at", ""),
-            Column.number("tables", ""),
-            Column.number("ledger_bytes", ""),
-            Column.number("ledger_segments", ""),
-            Column.number("index_bytes", ""),
-            Column.number("sstables", ""),
-            Column.number("memtable_entries", ""),
-            Column.number("memtable_bytes", ""),
-            Column.number("flushes", ""),
-            Column.number("compactions", ""),
-            Column.number("compaction_debt_bytes", ""),
-            Column.number("stalls", ""),
-            Column.number("stall_micros", ""),
-            Column.number("scrub_rounds", ""),
-            Column.number("scrub_failures", ""),
-            Column.number("pending_erasures", ""),
-            Column.number("values_bytes", ""),
-            Column.number("tree_bytes", ""),
-            Column.number("quarantine_bytes", ""),
-            Column.number("total_bytes", ""),
-            Column.number("free_bytes", ""),
-            Column.number("writable_bytes", ""),
-            Column.number("growth_bytes_per_day", ""),
-            Column.number("seconds_left", ""),
-            Column.number("page_cache_bytes", ""),
-            Column.number("page_cache_hits", ""),
-            Column.number("page_cache_misses", ""),
-            Column.text("recovery", ""));
-
     @Option(
             names = "--watch",
             arity = "0..1",
@@ -118,15 +73,15 @@ public final class StatsCommand extends BaseCommand {
             }
             return ExitCode.DONE;
         }
-        @Nullable Object[] figures = cells(stats);
+        Map<Column, @Nullable Object> figures = figures(stats);
         if (format == OutputFormat.RAW) {
-            for (int i = 0; i < figures.length; i++) {
-                out().line(COLUMNS.get(i).name() + "\t" + figures[i]);
+            for (Map.Entry<Column, @Nullable Object> figure : figures.entrySet()) {
+                out().line(figure.getKey().name() + "\t" + figure.getValue());
             }
             return ExitCode.DONE;
         }
-        List<Column> columns = new ArrayList<>(COLUMNS);
-        List<@Nullable Object> row = new ArrayList<>(Arrays.asList(figures));
+        List<Column> columns = new ArrayList<>(figures.keySet());
+        List<@Nullable Object> row = new ArrayList<>(figures.values());
         if (format != OutputFormat.CSV && !stats.shards().isEmpty()) {
             columns.add(new Column("shards", "", Column.Kind.OBJECT));
             row.add(stats.shards().stream().map(StatsCommand::fields).toList());
@@ -166,51 +121,23 @@ public final class StatsCommand extends BaseCommand {
         new StatsWatch(session(), database(), format, repaint).run(seconds, count == null ? 0 : count);
     }
 
-    private static @Nullable Object[] cells(DatabaseStatistics of) {
-        Stats s = of.stats();
-        Options o = s.options();
-        DiskUse disk = s.disk();
-        return new @Nullable Object[] {
-            s.directory().toString(),
-            o.memtableSizeLimit(),
-            o.walSyncIntervalMillis(),
-            (long) o.compactionThreshold(),
-            (long) o.blockchainBatchSize(),
-            s.ledgerId(),
-            s.blocks(),
-            s.syncedBlocks(),
-            s.entries(),
-            s.headHash(),
-            s.headTimestamp(),
-            s.signedBlocks(),
-            of.signedAt(),
-            (long) s.tables(),
-            s.ledgerBytes(),
-            s.ledgerSegments(),
-            s.indexBytes(),
-            (long) s.sstables(),
-            s.memtableEntries(),
-            s.memtableBytes(),
-            s.flushes(),
-            s.compactions(),
-            s.compactionDebtBytes(),
-            s.stalls(),
-            s.stallMicros(),
-            s.scrub().rounds(),
-            (long) s.scrub().failures().size(),
-            s.pendingErasures(),
-            disk.values() < 0 ? null : disk.values(),
-            disk.tree(),
-            disk.quarantine(),
-            disk.total(),
-            disk.free(),
-            disk.writable(),
-            disk.growthSince() == 0 ? null : disk.growthPerDay(),
-            disk.secondsLeft() < 0 ? null : disk.secondsLeft(),
-            s.pageCache().bytes(),
-            s.pageCache().hits(),
-            s.pageCache().misses(),
-            String.join(" ", s.recoveryNotes())
-        };
+    private static Map<Column, @Nullable Object> figures(DatabaseStatistics of) {
+        Map<Column, @Nullable Object> figures = new LinkedHashMap<>();
+        for (Statistic each : Statistic.ALL) {
+            Column column = switch (each.cell()) {
+                case TEXT -> Column.text(each.column(), "");
+                case NUMBER -> Column.number(each.column(), "");
+                case TIME -> Column.time(each.column(), "");
+                case NONE -> null;
+            };
+            if (column != null) {
+                figures.put(column, each.value().apply(of.stats()));
+            }
+            if (each.column().equals("signed_blocks")) {
+                figures.put(Column.time("signed_at", ""), of.signedAt());
+            }
+        }
+        figures.put(Column.text("recovery", ""), String.join(" ", of.stats().recoveryNotes()));
+        return figures;
     }
 }

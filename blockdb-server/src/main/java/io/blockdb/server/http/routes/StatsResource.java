@@ -1,8 +1,8 @@
 package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.blockdb.db.Options;
 import io.blockdb.db.Stats;
+import io.blockdb.db.VerifyReport;
 import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.Route;
@@ -15,6 +15,7 @@ import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.TimeSummary;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
+import io.blockdb.text.Statistic;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -48,46 +49,45 @@ record StatsResource(Node node, MonitoringSources monitoring, ReportService repo
         Stats stats = Objects.requireNonNull(survey.stats());
         HttpReplies.success(ctx, json -> {
             json.writeObjectFieldStart("config");
-            config(json, stats);
+            write(json, stats, Statistic.Group.CONFIG);
             json.writeEndObject();
             json.writeObjectFieldStart("storage");
-            ledger(json, stats);
-            StorageStatsJson.storage(json, stats);
+            write(json, stats, Statistic.Group.LEDGER);
+            json.writePOJOField("signed_at", LastCheckpointTime.micros(stats));
+            RecordJson.field(json, "recovery", stats.recoveryNotes());
+            write(json, stats, Statistic.Group.STORAGE);
             json.writeEndObject();
-            json.writeObjectFieldStart("operations");
-            RequestCounts.write(json, monitoring.metrics().requests());
-            StorageStatsJson.maintenance(json, stats);
-            json.writeEndObject();
+            operations(json, stats);
             if (!survey.shards().isEmpty()) {
                 RecordJson.field(json, "shards", survey.shards());
             }
         });
     }
 
-    private static void config(JsonGenerator json, Stats stats) throws IOException {
-        Options options = stats.options();
-        json.writeStringField("data_directory", stats.directory().toString());
-        json.writeNumberField("memtable_size_limit", options.memtableSizeLimit());
-        json.writeNumberField("wal_sync_interval", options.walSyncIntervalMillis());
-        json.writeNumberField("compaction_threshold", options.compactionThreshold());
-        json.writeNumberField("blockchain_batch_size", options.blockchainBatchSize());
-        json.writeNumberField("page_cache_size", options.pageCacheSize());
-        json.writeNumberField("segment_size", options.segmentSize());
-        json.writeNumberField("disk_reserve", options.diskReserve());
+    private static void write(JsonGenerator json, Stats stats, Statistic.Group group) throws IOException {
+        for (Statistic each : Statistic.ALL) {
+            if (each.group() == group) {
+                Object value = each.value().apply(stats);
+                if (value instanceof List<?>) {
+                    RecordJson.field(json, each.field(), value);
+                } else {
+                    json.writePOJOField(each.field(), value);
+                }
+            }
+        }
     }
 
-    private static void ledger(JsonGenerator json, Stats stats) throws IOException {
-        json.writeStringField("ledger_id", stats.ledgerId());
-        json.writeNumberField("blocks", stats.blocks());
-        json.writeNumberField("entries", stats.entries());
-        json.writeStringField("head_hash", stats.headHash());
-        json.writeNumberField("head_timestamp", stats.headTimestamp());
-        json.writeNumberField("synced_blocks", stats.syncedBlocks());
-        json.writeNumberField("signed_blocks", stats.signedBlocks());
-        json.writePOJOField("signed_at", LastCheckpointTime.micros(stats));
-        json.writeStringField("signing_problem", stats.signingProblem());
-        json.writeNumberField("tables", stats.tables());
-        RecordJson.field(json, "recovery", stats.recoveryNotes());
+    /** Writes the counts of requests and of background work since the start. */
+    private void operations(JsonGenerator json, Stats stats) throws IOException {
+        json.writeObjectFieldStart("operations");
+        RequestCounts.write(json, monitoring.metrics().requests());
+        write(json, stats, Statistic.Group.BACKGROUND);
+        json.writeArrayFieldStart("scrub_damage");
+        for (VerifyReport.Failure failure : stats.scrub().failures()) {
+            VerifyResource.failure(json, failure, null);
+        }
+        json.writeEndArray();
+        json.writeEndObject();
     }
 
     private void metrics(Context ctx) throws IOException {
@@ -101,10 +101,7 @@ record StatsResource(Node node, MonitoringSources monitoring, ReportService repo
         Stats stats = Objects.requireNonNull(survey.stats());
         ClusterStatus cluster = node.cluster();
         HttpReplies.success(ctx, json -> {
-            json.writeObjectFieldStart("operations");
-            RequestCounts.write(json, monitoring.metrics().requests());
-            StorageStatsJson.maintenance(json, stats);
-            json.writeEndObject();
+            operations(json, stats);
             json.writeObjectFieldStart("performance");
             json.writeNumberField("uptime_seconds", monitoring.uptime().toSeconds());
             for (Map.Entry<String, TimeSummary> stage :
@@ -113,7 +110,7 @@ record StatsResource(Node node, MonitoringSources monitoring, ReportService repo
             }
             json.writeEndObject();
             json.writeObjectFieldStart("storage");
-            StorageStatsJson.storage(json, stats);
+            write(json, stats, Statistic.Group.STORAGE);
             json.writeEndObject();
             json.writeObjectFieldStart("cluster");
             json.writeStringField("node_id", cluster.nodeId());

@@ -111,26 +111,11 @@
           </systemPropertyVariables>
         </configuration>
       </plugin>
-      <!-- Writes the commit for the version text, and the manual pages from the help texts of the commands. -->
+      <!-- Writes the manual pages from the help texts of the commands. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
-          <execution>
-            <id>revision</id>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <phase>generate-resources</phase>
-            <configuration>
-              <executable>sh</executable>
-              <arguments>
-                <argument>-c</argument>
-                <argument>git describe --always --dirty --abbrev=12 --exclude '*' 2&gt;/dev/null || echo unknown</argument>
-              </arguments>
-              <outputFile>${project.build.outputDirectory}/io/blockdb/cli/revision.txt</outputFile>
-            </configuration>
-          </execution>
           <execution>
             <id>documents</id>
             <goals>

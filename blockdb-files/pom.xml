@@ -81,6 +81,28 @@
           </execution>
         </executions>
       </plugin>
+      <!-- Records the commit for the version text. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>revision</id>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <phase>generate-resources</phase>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>-c</argument>
+                <argument>git describe --always --dirty --abbrev=12 --exclude '*' 2&gt;/dev/null || echo unknown</argument>
+              </arguments>
+              <outputFile>${project.build.outputDirectory}/io/blockdb/text/revision.txt</outputFile>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

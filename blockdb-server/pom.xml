@@ -239,28 +239,6 @@
           </archive>
         </configuration>
       </plugin>
-      <!-- Records the commit for the version text. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>revision</id>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <phase>generate-resources</phase>
-            <configuration>
-              <executable>sh</executable>
-              <arguments>
-                <argument>-c</argument>
-                <argument>git describe --always --dirty --abbrev=12 --exclude '*' 2&gt;/dev/null || echo unknown</argument>
-              </arguments>
-              <outputFile>${project.build.outputDirectory}/io/blockdb/server/revision.txt</outputFile>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <!-- Collects the server's libraries for the distribution. The command line builds it, but does not depend on them. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

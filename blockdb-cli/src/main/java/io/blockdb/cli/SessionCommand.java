@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import io.blockdb.base.Spelling;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.BaseCommand;
@@ -7,7 +8,6 @@ import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.db.NoDatabaseException;
-import io.blockdb.text.Spelling;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;

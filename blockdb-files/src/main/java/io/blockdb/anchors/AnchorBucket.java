@@ -6,9 +6,8 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Sha256;
 import java.io.IOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -69,11 +68,7 @@ public record AnchorBucket(Bucket bucket) {
     }
 
     private static String id(byte[] note) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(note), 0, 16);
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every JDK has SHA-256", e);
-        }
+        return HexFormat.of().formatHex(Sha256.create().digest(note), 0, 16);
     }
 
     /** The largest checkpoint that is not hidden and has at least {@code size} blocks, or null. */

@@ -1,7 +1,7 @@
 package io.blockdb.rows;
 
+import io.blockdb.base.Spelling;
 import io.blockdb.text.CountFormat;
-import io.blockdb.text.Spelling;
 import io.blockdb.text.UsageException;
 import java.text.Normalizer;
 import java.util.ArrayList;

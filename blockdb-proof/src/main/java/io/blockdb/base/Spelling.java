@@ -12,13 +12,14 @@ import org.jspecify.annotations.Nullable;
 public final class Spelling {
     private Spelling() {}
 
-    /** The known word with the smallest edit distance, if that is small for the word's length; null: none is close. */
+    /** The most similar known word, or null if it takes too many edits for the length of the word. */
     public static @Nullable String nearest(String word, Collection<String> known) {
+        String given = word.contains("=") ? word.substring(0, word.indexOf('=')) : word;
         String best = null;
-        int bestEdits = 1 + Math.max(word.length() < 5 ? 1 : 2, word.length() / 4);
+        int bestEdits = 1 + Math.max(1, given.length() / 3);
         for (String candidate : known) {
-            int edits = edits(word, candidate);
-            if (edits < bestEdits) {
+            int edits = edits(given, candidate);
+            if (edits < bestEdits && candidate.length() > 2) {
                 best = candidate;
                 bestEdits = edits;
             }
@@ -26,21 +27,25 @@ public final class Spelling {
         return best;
     }
 
-    /** The Levenshtein distance, computed with two rows of the usual table. */
+    /** How many insertions, deletions, replacements and swaps of neighbours turn one word into the other. */
     public static int edits(String from, String to) {
-        int[] row = new int[to.length() + 1];
-        for (int j = 0; j <= to.length(); j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= from.length(); i++) {
-            int[] next = new int[to.length() + 1];
-            next[0] = i;
-            for (int j = 1; j <= to.length(); j++) {
-                int replaced = row[j - 1] + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-                next[j] = Math.min(replaced, 1 + Math.min(row[j], next[j - 1]));
+        int[][] cost = new int[from.length() + 1][to.length() + 1];
+        for (int i = 0; i <= from.length(); i++) {
+            for (int j = 0; j <= to.length(); j++) {
+                if (i == 0 || j == 0) {
+                    cost[i][j] = i + j;
+                    continue;
+                }
+                int changed = from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1;
+                cost[i][j] = Math.min(cost[i - 1][j - 1] + changed, 1 + Math.min(cost[i - 1][j], cost[i][j - 1]));
+                if (i > 1
+                        && j > 1
+                        && from.charAt(i - 1) == to.charAt(j - 2)
+                        && from.charAt(i - 2) == to.charAt(j - 1)) {
+                    cost[i][j] = Math.min(cost[i][j], cost[i - 2][j - 2] + 1);
+                }
             }
-            row = next;
         }
-        return row[to.length()];
+        return cost[from.length()][to.length()];
     }
 }

@@ -1,6 +1,7 @@
 package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import java.security.DigestException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -10,8 +11,11 @@ import java.security.NoSuchAlgorithmException;
  * there are any.
  *
  * <p>Threading: every thread has its own digest, which is reset after each use.
+ *
+ * @hidden
  */
-final class Sha256 {
+@Internal
+public final class Sha256 {
     private static final ThreadLocal<MessageDigest> DIGEST = ThreadLocal.withInitial(Sha256::create);
 
     private Sha256() {}
@@ -38,7 +42,8 @@ final class Sha256 {
         return Hash.of(digest.digest());
     }
 
-    private static MessageDigest create() {
+    /** A new digest, which belongs to the caller. */
+    public static MessageDigest create() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {

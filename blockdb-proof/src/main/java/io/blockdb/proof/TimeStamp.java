@@ -5,7 +5,6 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -162,11 +161,7 @@ public final class TimeStamp {
     private static byte[] imprint(Checkpoint checkpoint) {
         String note = checkpoint.note();
         String text = note.substring(0, note.lastIndexOf("\n\n") + 1);
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every JDK has SHA-256", e);
-        }
+        return Sha256.create().digest(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The time that the stamp claims. */

@@ -10,6 +10,7 @@ import io.blockdb.server.node.Node;
 import io.blockdb.server.redis.RedisServer;
 import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.text.Version;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

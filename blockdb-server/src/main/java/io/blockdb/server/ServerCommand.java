@@ -17,6 +17,7 @@ import io.blockdb.server.node.NodeStatus;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.text.Version;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
@@ -57,7 +58,7 @@ final class ServerCommand {
             switch (arguments.task()) {
                 case HELP -> out.print(ServerArguments.help());
                 case VERSION -> {
-                    out.println("blockdb-server " + Version.number() + " (revision " + Version.revision() + ")");
+                    out.println("blockdb-server " + Version.full());
                     out.println("JVM " + Version.jvm());
                 }
                 case PRINT_DEFAULT_CONFIG -> out.print(ConfigReader.defaults());
@@ -119,7 +120,7 @@ final class ServerCommand {
         ServerLogging logs =
                 ServerLogging.start(config, config.get(AuthSettings.AUDIT_FILE).orElse(null));
         try {
-            out.println("BlockDB " + Version.number() + " (revision " + Version.revision() + "), JVM " + Version.jvm());
+            out.println("BlockDB " + Version.full() + ", JVM " + Version.jvm());
             out.println("Settings: " + (loaded.file() == null ? "no file" : loaded.file()));
             out.println("Data directory: "
                     + config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().normalize());

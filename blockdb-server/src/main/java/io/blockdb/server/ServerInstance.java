@@ -31,6 +31,7 @@ import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.text.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.InstantSource;

@@ -1,9 +1,9 @@
 package io.blockdb.cli.auth;
 
 import io.blockdb.access.Principal;
+import io.blockdb.base.Spelling;
 import io.blockdb.cli.database.Accounts;
 import io.blockdb.db.RefusedException;
-import io.blockdb.text.Spelling;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Parameters;

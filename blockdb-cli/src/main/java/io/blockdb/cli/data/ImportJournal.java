@@ -6,6 +6,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import io.blockdb.imports.ImportedRange;
 import io.blockdb.imports.Importer;
+import io.blockdb.proof.Sha256;
 import io.blockdb.rows.ContentCheck;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
@@ -21,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -128,9 +128,9 @@ public final class ImportJournal {
      */
     public static ImportJournal of(Path file, List<String> meaning, ContentCheck content, Progress progress)
             throws IOException {
-        MessageDigest digest = sha256();
+        MessageDigest digest = Sha256.create();
         for (String part : meaning) {
-            digest.update(sha256().digest(part.getBytes(StandardCharsets.UTF_8)));
+            digest.update(Sha256.create().digest(part.getBytes(StandardCharsets.UTF_8)));
         }
         try (InputStream in = new HashingStream(Files.newInputStream(file), digest, progress)) {
             content.read(in);
@@ -141,16 +141,8 @@ public final class ImportJournal {
 
     /** The hash of the options that convert cells; empty if there are none. */
     static String hashOfTypes(String meaning) {
-        byte[] hash = sha256().digest(meaning.getBytes(StandardCharsets.UTF_8));
+        byte[] hash = Sha256.create().digest(meaning.getBytes(StandardCharsets.UTF_8));
         return meaning.isEmpty() ? "" : HexFormat.of().formatHex(hash, 0, TYPES_BYTES);
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java platform has SHA-256", e);
-        }
     }
 
     /** How far the newest run has come; null if no batch of this import was ever written. */

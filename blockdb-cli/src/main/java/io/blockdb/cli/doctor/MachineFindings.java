@@ -1,8 +1,8 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.frame.Version;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.text.Sizes;
+import io.blockdb.text.Version;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
@@ -40,7 +40,7 @@ final class MachineFindings {
     }
 
     private void versions() {
-        findings.add(Finding.ok("program", "blockdb-cli", Version.number() + " (revision " + Version.revision() + ")"));
+        findings.add(Finding.ok("program", "blockdb-cli", Version.full()));
         findings.add(Finding.ok("program", "JVM", Version.jvm() + ", " + System.getProperty("java.vm.name")));
         findings.add(Finding.ok("program", "JAVA_HOME", String.valueOf(System.getProperty("java.home"))));
     }

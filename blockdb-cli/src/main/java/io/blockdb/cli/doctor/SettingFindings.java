@@ -1,9 +1,9 @@
 package io.blockdb.cli.doctor;
 
+import io.blockdb.base.Spelling;
 import io.blockdb.cli.frame.EffectiveSetting;
 import io.blockdb.cli.frame.RootCommand;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.text.Spelling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

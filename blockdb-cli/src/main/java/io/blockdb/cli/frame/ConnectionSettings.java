@@ -11,6 +11,7 @@ import io.blockdb.settings.Setting;
 import io.blockdb.settings.SettingTable;
 import io.blockdb.settings.SettingType;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.Version;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

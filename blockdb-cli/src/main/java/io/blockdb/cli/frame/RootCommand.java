@@ -11,6 +11,7 @@ import io.blockdb.io.UserPath;
 import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.settings.Setting;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.Version;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -34,7 +36,7 @@ import picocli.CommandLine.Spec;
         synopsisHeading = "Usage: ",
         customSynopsis = "blockdb-cli [-d DIR | --url URL] COMMAND [ARGUMENT...]",
         header = "An append-only database that can prove what it says.%n",
-        versionProvider = Version.class,
+        versionProvider = RootCommand.VersionText.class,
         optionListHeading = "%nOptions, before or after the command:%n",
         footer = {
             "",
@@ -250,5 +252,13 @@ public final class RootCommand implements Callable<Integer> {
             throw new UsageException("the server has its own settings of the engine: leave them out with --url");
         }
         return new RemoteDatabaseProvider(server.connect(url, session));
+    }
+
+    /** What {@code --version} prints. */
+    static final class VersionText implements IVersionProvider {
+        @Override
+        public String[] getVersion() {
+            return new String[] {"blockdb-cli " + Version.full(), "JVM " + Version.jvm()};
+        }
     }
 }

@@ -1,9 +1,10 @@
 package io.blockdb.cli.frame;
 
-import io.blockdb.text.Spelling;
+import io.blockdb.base.Spelling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.StreamSupport;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.OptionSpec;
@@ -61,7 +62,10 @@ public final class TypoSuggestions {
         if (e.getArgSpec() == null || e.getValue() == null || e.getArgSpec().completionCandidates() == null) {
             return message;
         }
-        String nearest = Spelling.nearest(e.getValue(), e.getArgSpec().completionCandidates());
+        String nearest = Spelling.nearest(
+                e.getValue(),
+                StreamSupport.stream(e.getArgSpec().completionCandidates().spliterator(), false)
+                        .toList());
         return nearest == null ? message : message + " (did you mean '" + nearest + "'?)";
     }
 

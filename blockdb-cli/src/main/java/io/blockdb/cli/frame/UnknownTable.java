@@ -1,10 +1,10 @@
 package io.blockdb.cli.frame;
 
+import io.blockdb.base.Spelling;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.TableInfo;
-import io.blockdb.text.Spelling;
 import java.io.IOException;
 import java.util.List;
 

@@ -3,12 +3,11 @@ package io.blockdb.server.feed;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.LedgerId;
+import io.blockdb.input.Utf8;
 import io.blockdb.service.StoreException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +52,9 @@ public enum SseFormat implements EventFormat {
     public byte[] data(FeedEntry entry, LedgerId ledger, boolean sharded, boolean withValue) {
         byte[] value = entry.value();
         Long erasure = entry.erasure();
-        boolean text = this == TEXT && isUtf8(entry.key()) && (!withValue || value == null || isUtf8(value));
+        boolean text = this == TEXT
+                && Utf8.isValid(entry.key(), 0, entry.key().length)
+                && (!withValue || value == null || Utf8.isValid(value, 0, value.length));
         return event("", json -> {
             json.writeNumberField("sequence_number", entry.sequence());
             json.writeNumberField("height", entry.height());
@@ -127,22 +128,6 @@ public enum SseFormat implements EventFormat {
             json.writeStringField(name, new String(bytes, StandardCharsets.UTF_8));
         } else {
             json.writeBinaryField(name, bytes);
-        }
-    }
-
-    private static boolean isUtf8(byte[] bytes) {
-        int or = 0;
-        for (byte b : bytes) {
-            or |= b;
-        }
-        if (or >= 0) {
-            return true;
-        }
-        try {
-            StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
-            return true;
-        } catch (CharacterCodingException e) {
-            return false;
         }
     }
 

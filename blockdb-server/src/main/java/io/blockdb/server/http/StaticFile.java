@@ -1,12 +1,11 @@
 package io.blockdb.server.http;
 
+import io.blockdb.proof.Sha256;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
@@ -44,11 +43,7 @@ public record StaticFile(byte[] bytes, byte[] gzip, String type, String policy, 
     }
 
     public static byte[] sha256(byte[] bytes) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(bytes);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        return Sha256.create().digest(bytes);
     }
 
     /** The text of a resource of this package. */

@@ -1,6 +1,7 @@
 package io.blockdb.server.http.json;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.input.Utf8;
 import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -90,21 +91,6 @@ public enum JsonByteEncoding {
     }
 
     private static boolean isUtf8(byte @Nullable [] bytes) {
-        if (bytes == null) {
-            return true;
-        }
-        boolean ascii = true;
-        for (byte b : bytes) {
-            ascii &= b >= 0;
-        }
-        if (ascii) {
-            return true;
-        }
-        try {
-            StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
-            return true;
-        } catch (CharacterCodingException e) {
-            return false;
-        }
+        return bytes == null || Utf8.isValid(bytes, 0, bytes.length);
     }
 }

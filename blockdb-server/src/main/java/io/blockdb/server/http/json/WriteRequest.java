@@ -5,14 +5,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
+import io.blockdb.input.Utf8;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -272,12 +270,8 @@ public record WriteRequest(List<Write> operations) {
         if (zero) {
             throw HttpProblem.invalid("the body is not JSON in UTF-8: it contains a zero byte");
         }
-        if (!ascii) {
-            try {
-                StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(body));
-            } catch (CharacterCodingException e) {
-                throw HttpProblem.invalid("the body is not UTF-8");
-            }
+        if (!ascii && !Utf8.isValid(body, 0, body.length)) {
+            throw HttpProblem.invalid("the body is not UTF-8");
         }
     }
 

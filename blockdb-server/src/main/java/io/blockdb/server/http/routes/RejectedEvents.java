@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Operation;
+import io.blockdb.proof.Sha256;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.json.HttpProblem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -61,7 +61,7 @@ final class RejectedEvents {
         if (++count <= SHOWN_MAX) {
             shown.add(new RejectedEvent(place, why.text()));
         }
-        MessageDigest digest = sha256();
+        MessageDigest digest = Sha256.create();
         digest.update((author + "\n").getBytes(UTF_8));
         digest.update(text.duplicate());
         String key = meant + "/" + why.kind().error() + "/" + HexFormat.of().formatHex(digest.digest());
@@ -72,14 +72,6 @@ final class RejectedEvents {
             String ofPiece = whole ? key : String.format(Locale.ROOT, "%s/%05d", key, piece);
             entries.add(new IngestEvent(place, new Operation.Put(table, ofPiece.getBytes(UTF_8), value, 0)));
             IngestEventReader.checkCount(entries.size());
-        }
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
         }
     }
 

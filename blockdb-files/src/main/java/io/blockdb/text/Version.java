@@ -1,4 +1,4 @@
-package io.blockdb.server;
+package io.blockdb.text;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,13 +15,18 @@ public final class Version {
     }
 
     /** The commit that it was built from, with {@code -dirty} if there were uncommitted changes; or {@code unknown}. */
-    public static String revision() {
+    private static String revision() {
         try (InputStream in = Version.class.getResourceAsStream("revision.txt")) {
             String text = in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
             return text.isEmpty() ? "unknown" : text;
         } catch (IOException e) {
             return "unknown";
         }
+    }
+
+    /** The version with its revision, as the programs print it. */
+    public static String full() {
+        return number() + " (revision " + revision() + ")";
     }
 
     /** The version and vendor of the JVM. */

@@ -4,7 +4,7 @@ import { fetchEvidence } from "./evidence.js";
 import { Http } from "./http.js";
 import { ProvedReads } from "./proved.js";
 import { Reads } from "./reads.js";
-import { proveBundle, proveEntry } from "./receipts.js";
+import { Prover } from "./receipts.js";
 import { transact } from "./transaction.js";
 import { Trust } from "./trust.js";
 import { parsePolicy } from "./verifier/witnesses.js";
@@ -14,9 +14,9 @@ import { Writes } from "./writes.js";
 /**
  * @import { Entry } from "./entry.js"
  * @import { Bundle, Bytes, Call, CallOptions, Change, Checkpoint, Commit } from "./types.js"
- * @import { Condition, EvidenceFile, EvidenceOptions, FindOptions, GetOptions, Group, GroupOptions, ListOptions } from "./types.js"
+ * @import { Condition, EvidenceFile, EvidenceOptions, FindOptions, GetOptions, Group, GroupOptions, HistoryOptions } from "./types.js"
  * @import { Operation, Options, ProofOptions, PutOptions, ReadOptions, RequestOptions, ScanOptions } from "./types.js"
- * @import { Table, TransactOptions, Transaction, WatchOptions, WriteOptions } from "./types.js"
+ * @import { Table, TransactOptions, Transaction, VerifiedOptions, WatchOptions, WriteOptions } from "./types.js"
  */
 
 /**
@@ -57,7 +57,7 @@ export class BlockDb {
   }
 
   /**
-   * Resolves when the value is on disk. In a write-once table, the same value again gives the first commit.
+   * Resolves when the value is on disk, and with `verify: true` when that is proved. In a write-once table, the same value again gives the first commit.
    *
    * @param {Bytes} key
    * @param {Bytes} value
@@ -161,7 +161,7 @@ export class BlockDb {
   }
 
   /**
-   * The entries whose JSON values meet a condition, as the server judges it. Pages are fetched as in `scan`.
+   * The entries whose JSON values meet a condition, as the server finds them. Pages are fetched as in `scan`.
    *
    * @param {FindOptions} options
    * @returns {AsyncGenerator<Entry, void>}
@@ -184,7 +184,7 @@ export class BlockDb {
    * All revisions of a key with its deletions, the oldest first. Pages are fetched as in `scan`.
    *
    * @param {Bytes} key
-   * @param {ListOptions} [options]
+   * @param {HistoryOptions} [options]
    * @returns {AsyncGenerator<Entry, void>}
    */
   history(key, options = {}) {
@@ -208,11 +208,11 @@ export class BlockDb {
    * own, and `ledgerId` chooses among them; default: shard 0.
    *
    * @param {Bytes} key
-   * @param {{ table?: string; sequence?: number; witnesses?: string; ledgerId?: string } & CallOptions} [options]
+   * @param {{ table?: string; sequence?: number; witnesses?: string; ledgerId?: string } & VerifiedOptions} [options]
    * @returns {Promise<Entry | undefined>}
    */
   async receipt(key, options = {}) {
-    const { table = "default", sequence, witnesses = "", ledgerId, signal } = options;
+    const { table = "default", sequence, witnesses = "", ledgerId } = options;
     // A policy that is undefined by mistake must not switch the demand off.
     const policy =
       "witnesses" in options
@@ -220,7 +220,8 @@ export class BlockDb {
             throw new TypeError(`the option witnesses is wrong: ${messageOf(error)}`);
           })
         : undefined;
-    return proveEntry(this.#reads.trust(), table, toKey(key), sequence, signal, { witnesses: policy, ledgerId });
+    const wanted = { table, key: toKey(key), sequence, ledgerId, witnesses: policy };
+    return new Prover(this.#reads.trust(), options).entry(wanted);
   }
 
   /**
@@ -240,11 +241,22 @@ export class BlockDb {
    * The proof that all of a transaction has happened, after checking it. Needs keys.
    *
    * @param {string} transactionId
-   * @param {CallOptions} [options]
+   * @param {VerifiedOptions} [options]
    * @returns {Promise<Bundle>}
    */
   async bundle(transactionId, options = {}) {
-    return proveBundle(this.#reads.trust(), transactionId, options.signal);
+    const { json, parts } = await new Prover(this.#reads.trust(), options).bundle(transactionId);
+    const writes = parts.flatMap(
+      ({
+        outcome: {
+          header: { ledgerId, height },
+        },
+        entries,
+        first,
+      }) =>
+        entries.map(({ table, key, deleted }, i) => ({ table, key, deleted, ledgerId, sequence: first + i, height })),
+    );
+    return { json, writes };
   }
 
   /**
@@ -276,7 +288,8 @@ export class BlockDb {
    */
   async checkpoints(options = {}) {
     const ledgers = await this.#reads.trust().ledgers(options.signal);
-    return Promise.all(ledgers.map((ledger) => ledger.newest(options.signal)));
+    const newest = await Promise.all(ledgers.map((ledger) => ledger.newest(options.signal)));
+    return newest.map(({ size, note }, shard) => ({ ledgerId: ledgers[shard].id, size, note }));
   }
 
   /**

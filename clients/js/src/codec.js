@@ -195,6 +195,15 @@ export class Fields {
 
   /**
    * @param {string} name
+   * @returns {string[]}
+   */
+  texts(name) {
+    const items = this.all[name];
+    return this.#take(name, Array.isArray(items) && items.every((item) => typeof item === "string"));
+  }
+
+  /**
+   * @param {string} name
    * @returns {Fields[]}
    */
   list(name) {

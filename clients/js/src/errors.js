@@ -28,7 +28,10 @@ export class BlockDbError extends Error {
   }
 }
 
-/** The server has refused the call, and nothing was written. The code is `HTTP` if another program has answered. */
+/**
+ * The server has refused the call, and nothing was written. The code is `HTTP` if the server lacks the route, or if another
+ * program has answered a read.
+ */
 export class RefusedError extends BlockDbError {
   name = "RefusedError";
   /** @readonly */
@@ -41,6 +44,8 @@ export class RefusedError extends BlockDbError {
   currentSequence;
   /** How many milliseconds the server asks to wait. @readonly */
   retryAfter;
+  /** Whether the answer is not BlockDB's, such as the error page of a proxy. @readonly */
+  foreign;
 
   /** @param {Problem} problem */
   constructor(problem) {
@@ -50,6 +55,7 @@ export class RefusedError extends BlockDbError {
     this.operations = problem.operations ?? [];
     this.currentSequence = problem.currentSequence;
     this.retryAfter = problem.retryAfter;
+    this.foreign = problem.foreign ?? false;
   }
 }
 
@@ -79,11 +85,13 @@ export class MalformedAnswerError extends BlockDbError {
   }
 }
 
-/** A write may have been done. `cause` is the last failure. */
+/** A write may have been done, or a verified write is not proved. `cause` is the last failure. */
 export class OutcomeUnknownError extends BlockDbError {
   name = "OutcomeUnknownError";
   /** Give it to the same write to repeat that safely. A put to a write-once table needs none. @readonly */
   requestId;
+  /** Of a verified transaction: its id. @type {string | undefined} */
+  transactionId;
 
   /**
    * @param {unknown} cause
@@ -194,15 +202,26 @@ export function messageOf(error) {
 }
 
 /**
- * A handler for `catch` that turns refusals with these codes into `undefined`.
+ * A handler for `catch` that turns refusals with these codes into `undefined`. With a reason, `NotFound` is about something
+ * else than a key, such as a moment.
  *
  * @param {string[]} codes
  * @returns {(error: unknown) => undefined}
  */
 export function absentIf(...codes) {
   return (error) => {
-    if (!(error instanceof RefusedError && codes.includes(error.code))) {
+    if (!(error instanceof RefusedError && codes.includes(error.code)) || (error.status === 404 && error.reason)) {
       throw error;
     }
   };
+}
+
+/**
+ * Whether BlockDB itself says that it lacks a route, as an older release does.
+ *
+ * @param {unknown} error
+ * @returns {error is RefusedError}
+ */
+export function isMissingRoute(error) {
+  return error instanceof RefusedError && !error.foreign && (error.reason === "NO_SUCH_PATH" || error.status === 405);
 }

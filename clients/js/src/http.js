@@ -14,6 +14,7 @@ import { Servers } from "./servers.js";
 /** Failures of Node's fetch before it has sent anything. A browser does not tell, so there each request may have arrived. */
 const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/;
 const NO_HANDSHAKE = /CERT|^UNABLE_TO_VERIFY|^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
+const HANDSHAKE_CUT = /before secure TLS connection was established/;
 const ID_TIMEOUT = 1000;
 const TIMER_MAX = 2 ** 31 - 1;
 
@@ -36,12 +37,12 @@ export function keyRoute(route, table, key, query = {}) {
  * @param {RefusedError} refusal
  * @returns {boolean}
  */
-export function isTransient({ status, reason }) {
-  return [408, 429, 502, 503, 504].includes(status) || reason === "TRANSACTION_BUSY";
+export function isTransient({ status, reason, foreign }) {
+  return [408, 429, 502, 503, 504].includes(status) || (foreign && status > 504) || reason === "TRANSACTION_BUSY";
 }
 
 /**
- * Reads the body of an answer that is no success.
+ * Reads the body of an answer that is no success. Only a problem of exactly BlockDB's form is taken for BlockDB's.
  *
  * @param {number} status
  * @param {string} text
@@ -52,6 +53,10 @@ export function refusalOf(status, text, retryAfter) {
   const wait = /^\d+$/.test(retryAfter ?? "") ? Number(retryAfter) * 1000 : undefined;
   try {
     const fields = new Fields(parseJson(text));
+    const { success, type, error } = fields.all;
+    if (success !== false || type !== `urn:blockdb:problem:${error}` || fields.all.status !== status) {
+      return foreignRefusal(status, text, wait);
+    }
     const reason = fields.textIfAny("reason") ?? fields.textIfAny("state");
     const { operations = fields.has("operation") ? [fields.count("operation")] : [], retry_safe } = fields.all;
     return new RefusedError({
@@ -66,14 +71,18 @@ export function refusalOf(status, text, retryAfter) {
       retryAfter: wait,
     });
   } catch {
-    const excerpt = text.slice(0, 200).replace(/[\p{Cc}\s]+/gu, " ");
-    return new RefusedError({
-      status,
-      code: "HTTP",
-      message: `not an answer from BlockDB: ${excerpt}`,
-      retryAfter: wait,
-    });
+    return foreignRefusal(status, text, wait);
   }
+}
+
+/**
+ * @param {number} status
+ * @param {string} text
+ * @param {number} [retryAfter]
+ */
+function foreignRefusal(status, text, retryAfter) {
+  const message = `not an answer from BlockDB: ${text.slice(0, 200).replace(/[\p{Cc}\s]+/gu, " ")}`;
+  return new RefusedError({ status, code: "HTTP", message, retryAfter, foreign: true });
 }
 
 /** The pauses between attempts. They double, and half of each is random, so that clients do not return together. */
@@ -211,18 +220,19 @@ function codeOf(cause) {
 function classify(failure, call) {
   if (!(failure instanceof RefusedError)) {
     const code = codeOf(failure.cause);
-    return { arrived: !NOT_CONNECTED.test(code) && !NO_HANDSHAKE.test(code), useful: !NO_HANDSHAKE.test(code) };
+    const notSent = NOT_CONNECTED.test(code) || NO_HANDSHAKE.test(code) || HANDSHAKE_CUT.test(messageOf(failure.cause));
+    return { arrived: !notSent, useful: !NO_HANDSHAKE.test(code) };
   }
-  const { status, code, retrySafe } = failure;
+  const { status, foreign, retrySafe } = failure;
   if (status === 502 || status === 504 || (status === 500 && call.write)) {
     return { arrived: true, useful: !call.write || retrySafe };
   }
-  // BlockDB answers 503 only if nothing was written. A proxy may not know.
-  return { arrived: status === 503 && code === "HTTP", useful: isTransient(failure) };
+  // With any other status, BlockDB has written nothing. A proxy cannot know that.
+  return { arrived: foreign, useful: isTransient(failure) };
 }
 
 /**
- * Whether the ledger or the request itself has caused a refusal, so that no earlier attempt has written either. That a key
+ * Whether the ledger has caused a refusal, so that no earlier attempt has written either. That a key
  * exists is not enough without a request id: a caller who may not read hears that also of the value of its own attempt.
  *
  * @param {BlockDbError} failure
@@ -232,11 +242,10 @@ function classify(failure, call) {
 function isFinal(failure, call) {
   return (
     failure instanceof RefusedError &&
-    failure.code !== "HTTP" &&
-    failure.status < 500 &&
-    ![401, 403].includes(failure.status) &&
+    !failure.foreign &&
+    [409, 410, 412].includes(failure.status) &&
     !isTransient(failure) &&
-    (call.requestId !== undefined || (failure.status !== 404 && failure.code !== "DuplicateKey"))
+    (call.requestId !== undefined || failure.code !== "DuplicateKey")
   );
 }
 
@@ -377,7 +386,7 @@ export class Http {
             renewed = true;
             continue;
           }
-          if (status === undefined || status === 503 || arrived) {
+          if (status === undefined || status === 503 || (arrived && status >= 500)) {
             this.avoid(exchange.server);
           }
           if (!useful || (arrived && call.write === "once")) {

@@ -11,6 +11,7 @@ export {
 } from "./errors.js";
 export { search } from "./find/search.js";
 export { quote } from "./reads.js";
+export { Verdict } from "./verdict.js";
 
 /**
  * @typedef {import("./types.js").At} At
@@ -30,11 +31,13 @@ export { quote } from "./reads.js";
  * @typedef {import("./types.js").GetOptions} GetOptions
  * @typedef {import("./types.js").Group} Group
  * @typedef {import("./types.js").GroupOptions} GroupOptions
+ * @typedef {import("./types.js").HistoryOptions} HistoryOptions
  * @typedef {import("./types.js").ListOptions} ListOptions
  * @typedef {import("./types.js").Operation} Operation
  * @typedef {import("./types.js").Options} Options
  * @typedef {import("./types.js").Proof} Proof
  * @typedef {import("./types.js").ProofOptions} ProofOptions
+ * @typedef {import("./types.js").ProvedWrite} ProvedWrite
  * @typedef {import("./types.js").PutOptions} PutOptions
  * @typedef {import("./types.js").ReadOptions} ReadOptions
  * @typedef {import("./types.js").RequestOptions} RequestOptions

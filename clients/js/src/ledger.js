@@ -19,7 +19,7 @@ import { Refused } from "./verifier/refused.js";
 
 /**
  * @import { Http } from "./http.js"
- * @import { Checkpoint, CheckpointStore } from "./types.js"
+ * @import { CheckpointStore } from "./types.js"
  * @import { Key, Checkpoint as Note } from "./verifier/checkpoint.js"
  */
 
@@ -33,7 +33,12 @@ class Unsigned extends UnprovedError {}
  * @returns {boolean}
  */
 function isDenial(error) {
-  return error instanceof RefusedError && error.status < 500 && ![401, 403, 408, 429].includes(error.status);
+  return (
+    error instanceof RefusedError &&
+    !error.foreign &&
+    error.status < 500 &&
+    ![401, 403, 408, 429].includes(error.status)
+  );
 }
 
 /**
@@ -61,6 +66,27 @@ export async function cosignedIfNeeded(prove) {
   return prove(false).catch((error) => (error instanceof Unsigned ? prove(true) : Promise.reject(error)));
 }
 
+/**
+ * Proves once more if the first answer is older than a remembered checkpoint.
+ *
+ * @template T
+ * @param {TrustedLedger[]} ledgers
+ * @param {(cosigned: boolean) => Promise<T>} prove
+ * @param {AbortSignal} [signal]
+ */
+export async function caughtUp(ledgers, prove, signal) {
+  try {
+    return await cosignedIfNeeded(prove);
+  } catch (error) {
+    if (!(error instanceof StaleCheckpointError)) {
+      throw error;
+    }
+    // Asking for a checkpoint this new makes a lagging member catch up, or answer that it cannot.
+    await Promise.all(ledgers.map((ledger) => ledger.newest(signal)));
+    return cosignedIfNeeded(prove);
+  }
+}
+
 /** One ledger: who may sign for it, and the newest checkpoint of it that the client has accepted. */
 export class TrustedLedger {
   #http;
@@ -83,32 +109,13 @@ export class TrustedLedger {
   }
 
   /**
-   * Proves once more if the first answer is older than the remembered checkpoint.
-   *
-   * @template T
-   * @param {(cosigned: boolean) => Promise<T>} prove
-   * @param {AbortSignal} [signal]
-   */
-  async caughtUp(prove, signal) {
-    try {
-      return await cosignedIfNeeded(prove);
-    } catch (error) {
-      if (!(error instanceof StaleCheckpointError)) {
-        throw error;
-      }
-      // Asking for a checkpoint this new makes a lagging member catch up, or answer that it cannot.
-      await this.newest(signal);
-      return cosignedIfNeeded(prove);
-    }
-  }
-
-  /**
    * Fetches and accepts the newest checkpoint.
    *
    * @param {AbortSignal} [signal]
-   * @returns {Promise<Checkpoint>}
+   * @param {number} [wanted] asks the server to sign this many blocks, if it has them
+   * @returns {Promise<Note>}
    */
-  newest(signal) {
+  newest(signal, wanted = 0) {
     return cosignedIfNeeded(async (cosigned) => {
       const before = await this.remembered();
       const headers = { Accept: "text/plain, application/problem+json" };
@@ -118,13 +125,14 @@ export class TrustedLedger {
           { path: "ledger/checkpoint", query: { ledger: this.parameter, at_least, cosigned }, headers, signal },
           parseCheckpoint,
         );
-      // If the server has no checkpoint as new as the remembered one, its newest one is the evidence for that.
-      const received = await ask(before?.size).catch((error) =>
-        before && isDenial(error) ? ask() : Promise.reject(error),
+      const atLeast = Math.max(before?.size ?? 0, wanted) || undefined;
+      // If the server has no checkpoint that new, its newest one is the evidence for that.
+      const received = await ask(atLeast).catch((error) =>
+        atLeast && isDenial(error) ? ask() : Promise.reject(error),
       );
       await this.checkSigned(received, received.note);
       await this.advance(received, before, signal);
-      return { ledgerId: this.id, size: received.size, note: received.note };
+      return received;
     });
   }
 
@@ -162,6 +170,19 @@ export class TrustedLedger {
       }
       const advice = "if the ledger's key was rotated, give the client the old and the new key";
       throw new Unsigned(`the checkpoint is not valid: ${error.message}; ${advice}`, evidence, error);
+    }
+  }
+
+  /**
+   * Names a server that lags or has another history, before its answer is only found too old. It remembers nothing.
+   *
+   * @param {Note} received
+   * @param {Note | undefined} before
+   * @param {AbortSignal} [signal]
+   */
+  async checkNotOlder(received, before, signal) {
+    if (before && received.size <= before.size) {
+      await this.advance(received, before, signal);
     }
   }
 

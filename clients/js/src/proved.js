@@ -1,17 +1,20 @@
-import { compare, toKey } from "./codec.js";
-import { Entry } from "./entry.js";
+import { compare, toBase64, toKey } from "./codec.js";
 import { UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
-import { proving } from "./ledger.js";
-import { rangeOf } from "./reads.js";
-import { proveBundle } from "./receipts.js";
-import { shardOf } from "./verifier/layout.js";
-import { checkPage, isAboutOneKey, isPresent, parsePage, positionsOf } from "./verifier/state.js";
+import { caughtUp, proving } from "./ledger.js";
+import { parseAt, proveMoment } from "./moment.js";
+import { presentOf, rangeOf } from "./reads.js";
+import { factsOf, Prover } from "./receipts.js";
+import { checkPage, isAbout, isAboutOneKey, isPresent, parsePage, positionsOf } from "./verifier/state.js";
 
 /**
+ * @import { Entry } from "./entry.js"
+ * @import { TrustedLedger } from "./ledger.js"
  * @import { Trust } from "./trust.js"
- * @import { At, Bytes, Call, GetOptions, ListOptions, ProofOptions, Range, ScanOptions, Written } from "./types.js"
+ * @import { Bytes, Call, GetOptions, HistoryOptions, ProofOptions, Range, ScanOptions, Written } from "./types.js"
  * @import { ProvedPage, Question } from "./verifier/state.js"
+ * @typedef {Parameters<Prover["complete"]>[0]} Revision
+ * @typedef {Pick<Question, "kind" | "key" | "end"> & HistoryOptions} Asked
  */
 
 /**
@@ -73,8 +76,8 @@ export class ProvedReads {
   async #locateTransactions(signal) {
     const sharded = (await this.#trust.ledgers(signal)).length > 1;
     for (const id of [...this.#transactions]) {
-      for (const { ledgerId, height } of sharded ? (await proveBundle(this.#trust, id, signal)).writes : []) {
-        this.#raise(ledgerId, height);
+      for (const { outcome } of sharded ? (await new Prover(this.#trust, { signal }).bundle(id)).parts : []) {
+        this.#raise(outcome.header.ledgerId, outcome.header.height);
       }
       this.#transactions.delete(id);
     }
@@ -86,31 +89,25 @@ export class ProvedReads {
    * @returns {Promise<Entry | undefined>}
    */
   async get(key, options) {
-    /** @type {Entry | undefined} */
+    const prover = new Prover(this.#trust, options);
+    /** @type {Revision | undefined} */
     let newest;
-    for await (const entry of this.#entries({ ...options, kind: "key", key: toKey(key) })) {
-      newest = entry;
+    for await (const revision of this.#revisions(prover, { ...options, kind: "key", key: toKey(key) })) {
+      newest = revision;
     }
-    if (!newest || !isPresent(newest)) {
-      return undefined;
-    }
-    if (newest.value === null) {
-      const why = "it was erased, or the caller may not read it";
-      throw new UnprovedError(
-        `entry ${newest.sequence} is proved, but its value is withheld: ${why}`,
-        newest.proof?.state,
-      );
-    }
-    return newest;
+    return newest && isPresent(newest) ? presentOf(await prover.complete(newest)) : undefined;
   }
 
   /**
    * @param {Bytes} key
-   * @param {ListOptions} options
+   * @param {HistoryOptions} options
    * @returns {AsyncGenerator<Entry, void>}
    */
-  history(key, options) {
-    return this.#entries({ ...options, kind: "history", key: toKey(key) });
+  async *history(key, options) {
+    const prover = new Prover(this.#trust, options);
+    for await (const revision of this.#revisions(prover, { ...options, kind: "history", key: toKey(key) })) {
+      yield await prover.complete(revision);
+    }
   }
 
   /**
@@ -121,11 +118,12 @@ export class ProvedReads {
     if (options.reverse) {
       throw new TypeError("a proved list cannot be reversed: reverse it yourself, or pass verify: false");
     }
+    const prover = new Prover(this.#trust, options);
     const { fits } = rangeOf(options);
     const now = Date.now() * 1000;
-    for await (const entry of this.#entries({ ...options, ...listOf(options) })) {
-      if (isPresent(entry, now) && fits(entry)) {
-        yield entry;
+    for await (const revision of this.#revisions(prover, { ...options, ...listOf(options) })) {
+      if (isPresent(revision, now) && fits(revision)) {
+        yield await prover.complete(revision);
       }
     }
   }
@@ -142,116 +140,125 @@ export class ProvedReads {
     const key = get ?? history;
     const about =
       key === undefined ? listOf(options) : /** @type {const} */ ({ kind: get ? "key" : "history", key: toKey(key) });
-    let text = "";
-    for (const pages of await this.#answers({ ...options, ...about })) {
+    // The checker of a file takes each shard at its newest block, unless its question names a cut.
+    const { shards, late } = await this.#answer(new Prover(this.#trust, options), { ...options, ...about }, false);
+    const lines = [];
+    for (const pages of shards) {
       for await (const { json } of pages) {
-        text += `${json.trim()}\n`;
+        lines.push(json);
       }
     }
-    return text;
+    for (const [i, { bundle, revision }] of late.entries()) {
+      lines.push(...(bundle === late[i - 1]?.bundle ? [] : [bundle]), revision.proof.receipt);
+    }
+    return lines.map((line) => `${line.replace(/[\r\n]/g, "").trim()}\n`).join("");
   }
 
   /**
-   * The revisions of all shards, merged by their keys.
+   * The revisions of all shards, merged by their keys. A late write is the newest revision of its key.
    *
+   * @param {Prover} prover
    * @param {Asked} asked
-   * @returns {AsyncGenerator<Entry, void>}
+   * @returns {AsyncGenerator<Revision, void>}
    */
-  async *#entries(asked) {
-    const shards = (await this.#answers(asked)).map((pages) => entriesIn(pages, asked.table ?? "default"));
-    const heads = await Promise.all(shards.map(async (entries) => (await entries.next()).value));
+  async *#revisions(prover, asked) {
+    const { table = "default", kind } = asked;
+    const { shards, late } = await this.#answer(prover, asked);
+    const added = late.map(({ revision }) => revision).sort((one, other) => one.sequence - other.sequence);
+    const newest = new Map(kind === "history" ? [] : added.map((revision) => [toBase64(revision.key), revision]));
+    const lists = [
+      ...shards.map((pages) => revisionsIn(pages, table, newest)),
+      (kind === "history" ? added : [...newest.values()].sort((one, other) => compare(one.key, other.key))).values(),
+    ];
+    const heads = await Promise.all(lists.map(async (list) => (await list.next()).value));
     for (;;) {
       const [least] = heads.flatMap((head) => head || []).sort((one, other) => compare(one.key, other.key));
       if (!least) {
         return;
       }
-      const shard = heads.indexOf(least);
+      const list = heads.indexOf(least);
       yield least;
-      heads[shard] = (await shards[shard].next()).value;
+      heads[list] = (await lists[list].next()).value;
     }
   }
 
   /**
-   * The pages of each shard that has a part of the answer.
+   * The pages of each shard that has a part of the answer, and the late writes that belong to it.
    *
+   * @param {Prover} prover
    * @param {Asked} asked
-   * @returns {Promise<AsyncGenerator<Page>[]>}
+   * @param {boolean} [cutsPresent] whether a list of the present is read at a closed cut
    */
-  async #answers({ table = "default", kind, key, end, at, pageSize, signal }) {
+  async #answer(prover, { table = "default", kind, key, end, at, pageSize, signal }, cutsPresent = true) {
     /** @type {Question} */
     const question = { table, kind, key, end };
     await positionsOf(question);
-    const ids = (await this.#trust.ledgers(signal)).map(({ id }) => id);
-    const shards = isAboutOneKey(question) ? [await shardOf(table, key, ids.length)] : [...ids.keys()];
-    if (at !== undefined) {
-      const heights = heightsOf(at, ids.length, shards.length);
-      return shards.map((shard) => this.#pages(shard, { ...question, at: heights[shard] + 1 }, { pageSize, signal }));
+    const when = parseAt(at);
+    const used = isAboutOneKey(question)
+      ? [await this.#trust.holder(table, key, signal)]
+      : await this.#trust.ledgers(signal);
+    if (!when.heights) {
+      await this.#locateTransactions(signal);
     }
-    await this.#locateTransactions(signal);
-    return shards.map((shard) =>
-      this.#pages(shard, { ...question, atLeast: this.#blocks.get(ids[shard]) }, { pageSize, signal }),
-    );
-  }
-
-  /**
-   * @param {number} shard
-   * @param {Question} question
-   * @param {ListOptions} options
-   * @returns {AsyncGenerator<Page>}
-   */
-  async *#pages(shard, question, { pageSize, signal }) {
-    /** @type {Page | undefined} */
-    let page;
-    do {
-      page = await provePage(this.#trust, shard, { ...pageCall(question, page, pageSize), signal }, question, page);
-      yield page;
-    } while (page.next);
+    const written = (/** @type {TrustedLedger} */ { id }) => this.#blocks.get(id) ?? 0;
+    const needsCut = cutsPresent || when.micros !== undefined;
+    const moment = await proveMoment(prover, table, when, used, needsCut ? written : undefined);
+    const late = [];
+    for (const entry of (await moment.late()).filter((one) => isAbout(question, one))) {
+      const proved = await prover.receipt(entry);
+      if (!proved) {
+        throw new UnprovedError(`the server has no receipt for entry ${entry.sequence} of a transaction`, entry.bundle);
+      }
+      late.push({ bundle: entry.bundle, revision: factsOf(proved) });
+    }
+    const shards = used.map((ledger) => {
+      const height = moment.heights.get(ledger.id);
+      const state = height === undefined ? { atLeast: written(ledger) } : { at: height + 1 };
+      return pagesOf(prover, ledger, { ...question, ...state }, pageSize);
+    });
+    return { shards, late };
   }
 }
 
-/** @typedef {Pick<Question, "kind" | "key" | "end"> & ListOptions & GetOptions} Asked */
-
 /**
- * Fetches and checks a page of a shard. The first page about the present must have all remembered blocks.
+ * Fetches and checks the pages of a shard. The first page about the present must have all remembered blocks.
  *
- * @param {Trust} trust
- * @param {number} shard
- * @param {Call} call
+ * @param {Prover} prover
+ * @param {TrustedLedger} ledger
  * @param {Question} question
- * @param {ProvedPage} [previous]
+ * @param {number} [limit]
+ * @returns {AsyncGenerator<Page>}
  */
-async function provePage(trust, shard, call, question, previous) {
-  const { signal } = call;
-  const ledgers = await trust.ledgers(signal);
-  const ledger = ledgers[shard];
-  const { signers, threshold } = ledger;
+async function* pagesOf(prover, ledger, question, limit) {
+  const { trust, signal } = prover;
+  const { signers, threshold, shard } = ledger;
+  const shards = (await trust.ledgers(signal)).length;
+  /** @type {Page | undefined} */
+  let previous;
   /** @param {boolean} cosigned */
   const prove = async (cosigned) => {
     const before = previous || question.at !== undefined ? undefined : await ledger.remembered();
-    const query = { ...call.query, ledger: ledgers.length > 1 ? ledger.id : undefined, cosigned };
-    const [json, page] = await trust.http.send(
-      { ...call, query },
-      (text) => /** @type {const} */ ([text, parsePage(text)]),
-    );
+    const { path, query } = pageCall(question, previous, limit);
+    const call = { path, query: { ...query, ledger: shards > 1 ? ledger.id : undefined, cosigned }, signal };
+    const [json, page] = await trust.http.send(call, (text) => /** @type {const} */ ([text, parsePage(text)]));
     const { checkpoint } = page.receipt;
     await ledger.checkSigned(checkpoint, json);
-    if (before && checkpoint.size <= before.size) {
-      // A server that lags or has another history is named so, before its answer is only found too old.
-      await ledger.advance(checkpoint, before, signal);
-    }
+    await ledger.checkNotOlder(checkpoint, before, signal);
     const atLeast = Math.max(question.atLeast ?? 0, before?.size ?? 0);
     const proved = await proving(checkPage(page, { ...question, atLeast }, previous, signers, threshold), json);
-    if (proved.shard !== shard || proved.shards !== ledgers.length) {
+    if (proved.shard !== shard || proved.shards !== shards) {
       const found = `shard ${proved.shard} of ${proved.shards}`;
-      throw new UnprovedError(
-        `the proof must come from shard ${shard} of ${ledgers.length}, but is from ${found}`,
-        json,
-      );
+      throw new UnprovedError(`the proof must come from shard ${shard} of ${shards}, but is from ${found}`, json);
     }
     await ledger.advance(checkpoint, before, signal);
+    prover.note(ledger, checkpoint);
+    prover.verdict.heights.set(ledger.id, proved.at - 1);
     return { ...proved, json };
   };
-  return ledger.caughtUp(prove, signal);
+  do {
+    previous = await caughtUp([ledger], prove, signal);
+    yield previous;
+  } while (previous.next);
 }
 
 /**
@@ -263,23 +270,6 @@ async function provePage(trust, shard, call, question, previous) {
 function listOf(range) {
   const { prefix, from = new Uint8Array(), to } = rangeOf(range).bounds;
   return prefix ? { kind: "prefix", key: prefix.slice() } : { kind: "range", key: from.slice(), end: to?.slice() };
-}
-
-/**
- * The height that `at` names for each shard.
- *
- * @param {At} at
- * @param {number} shards
- * @param {number} asked
- * @returns {number[]}
- */
-function heightsOf(at, shards, asked) {
-  const given = typeof at !== "object" && /^\d{1,15}(\.\d{1,15})*$/.test(String(at)) ? String(at).split(".") : [];
-  if (given.length !== shards && !(given.length === 1 && asked === 1)) {
-    const expected = asked === 1 ? "a height" : `a cut with a height for each of the ${shards} shards, such as "12.40"`;
-    throw new TypeError(`in a proved read, at must be ${expected}, but is ${at}`);
-  }
-  return Array.from({ length: shards }, (_, shard) => Number(given[shard] ?? given[0]));
 }
 
 /**
@@ -300,13 +290,14 @@ function pageCall({ table, kind, key, end, at }, previous, limit) {
 /**
  * @param {AsyncGenerator<Page>} pages
  * @param {string} table
- * @returns {AsyncGenerator<Entry, void>}
+ * @param {Map<string, unknown>} replaced the keys to leave out, in base64
+ * @returns {AsyncGenerator<Revision, void>}
  */
-async function* entriesIn(pages, table) {
+async function* revisionsIn(pages, table, replaced) {
   for await (const { revisions, ledgerId, json, signed } of pages) {
     const proof = { state: json, signers: signed };
-    for (const revision of revisions) {
-      yield new Entry({ ...revision, table, ledgerId, expiresAt: revision.expiresAt || undefined, proof });
+    for (const revision of revisions.filter(({ key }) => replaced.size === 0 || !replaced.has(toBase64(key)))) {
+      yield { ...revision, table, ledgerId, expiresAt: revision.expiresAt || undefined, proof };
     }
   }
 }

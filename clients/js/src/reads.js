@@ -1,30 +1,32 @@
-import { compare, Fields, toBytes, toKey } from "./codec.js";
-import { readEntry, readFound } from "./entry.js";
-import { absentIf, UnprovedError } from "./errors.js";
+import { compare, Fields, toBase64, toBytes, toKey } from "./codec.js";
+import { Entry, readEntry, readFound } from "./entry.js";
+import { absentIf, missingValue, RefusedError, UnprovedError } from "./errors.js";
+import { Matcher, Row } from "./find/matcher.js";
 import { keyRoute } from "./http.js";
-import { confirm, proveEntry } from "./receipts.js";
+import { parseAt, proveMoment } from "./moment.js";
+import { Prover } from "./receipts.js";
 import { equal } from "./verifier/bytes.js";
 import { isPresent } from "./verifier/state.js";
 
 /**
- * @import { Entry } from "./entry.js"
  * @import { Http } from "./http.js"
+ * @import { Moment } from "./moment.js"
  * @import { Trust } from "./trust.js"
- * @import { At, Bytes, Call, FindOptions, GetOptions, Group, GroupOptions } from "./types.js"
- * @import { ListOptions, Page, Query, Range, ReadOptions, ScanOptions } from "./types.js"
+ * @import { At, Bytes, Call, FindOptions, GetOptions, Group, GroupOptions, HistoryOptions } from "./types.js"
+ * @import { Page, Query, Range, ReadOptions, ScanOptions } from "./types.js"
  */
 
 /**
  * Whether an entry of a list answers the question, given the entry before it.
  *
- * @typedef {(entry: Entry, previous?: Entry) => boolean} Fits
+ * @typedef {(entry: Entry, previous?: Entry) => boolean | Promise<boolean>} Fits
  */
 
 /** How many receipts of a list are fetched at the same time. */
 const PROOFS_AT_ONCE = 8;
 
 /** @param {At} [at] */
-const moment = (at) => (at instanceof Date ? at.toISOString() : at);
+const textOf = (at) => (at instanceof Date ? at.toISOString() : at);
 
 /**
  * A text for a condition of `find`. Put input from users into a condition only with this.
@@ -55,7 +57,7 @@ export function rangeOf(range, reverse = false) {
   /** @param {keyof Range} name */
   const bound = (name) => (range[name] === undefined ? undefined : toBytes(range[name], name));
   const [prefix, from, to] = [bound("prefix"), bound("from"), bound("to")];
-  /** @type {Fits} */
+  /** @type {(entry: {key: Uint8Array}, previous?: {key: Uint8Array}) => boolean} */
   const fits = ({ key }, previous) =>
     startsWith(key, prefix) &&
     (!from || compare(key, from) >= 0) &&
@@ -110,7 +112,7 @@ export async function* listing(fetchPage, prove, fits) {
     }
     for (let at = 0; at < items.length; at += PROOFS_AT_ONCE) {
       for (const entry of await Promise.all(items.slice(at, at + PROOFS_AT_ONCE).map(prove))) {
-        if (!fits(entry, previous)) {
+        if (!(await fits(entry, previous))) {
           throw new UnprovedError(
             `entry ${entry.sequence} was not asked for, or is out of order`,
             entry.proof?.receipt,
@@ -121,6 +123,44 @@ export async function* listing(fetchPage, prove, fits) {
       }
     }
   }
+}
+
+/**
+ * What a get answers if this proved entry is the newest one of its key. The client's clock judges expiry.
+ *
+ * @param {Entry | undefined} entry
+ */
+export function presentOf(entry) {
+  if (!entry || !isPresent(entry)) {
+    return undefined;
+  }
+  if (entry.value === null) {
+    throw missingValue(entry);
+  }
+  return entry;
+}
+
+/**
+ * The test that the rows of a search meet its condition, and come in its order and once.
+ *
+ * @param {FindOptions} options
+ * @returns {Fits}
+ */
+function searched(options) {
+  /** @type {Matcher | undefined} It is made late, so that the server refuses a wrong condition, as it does without keys. */
+  let matcher;
+  let last = "";
+  const seen = new Set();
+  return ({ key, value }) => {
+    matcher ??= new Matcher(options);
+    const isNew = seen.size < seen.add(toBase64(key)).size;
+    if (!value) {
+      return isNew;
+    }
+    const [row, before] = [new Row(value), last];
+    last = matcher.placeOf(row);
+    return isNew && matcher.matches(row) && before <= last;
+  };
 }
 
 /** The reads outside of transactions. */
@@ -149,19 +189,19 @@ export class Reads {
   }
 
   /**
-   * The function that proves the entries of a call; undefined if the call verifies nothing.
+   * What proves the entries of a call; undefined if the call verifies nothing.
    *
    * @param {ReadOptions} options
-   * @returns {((entry: Entry) => Promise<Entry>) | undefined}
+   * @returns {Prover | undefined}
    */
-  prover({ verify = this.#trust !== undefined, signal }) {
+  prover(options) {
+    const { verify = this.#trust !== undefined || options.verdict !== undefined } = options;
     if (verify && !this.#receiptsSuffice) {
       throw new TypeError(
         "no proof of state covers find, watch or a read in a transaction: pass verify: false to take the server's word",
       );
     }
-    const trust = verify ? this.trust() : undefined;
-    return trust && ((entry) => confirm(trust, entry, signal));
+    return verify ? new Prover(this.trust(), options) : undefined;
   }
 
   /**
@@ -172,32 +212,56 @@ export class Reads {
   async get(given, options) {
     const { table = "default", at, signal } = options;
     const key = toKey(given);
-    const prove = this.prover(options);
-    if (prove && at === undefined) {
-      const entry = await proveEntry(this.trust(), table, key, undefined, signal);
-      if (!entry || !isPresent(entry)) {
-        return undefined;
-      }
-      if (entry.value === null) {
-        const why = "it was erased, or the caller may not read it";
-        throw new UnprovedError(
-          `the receipt proves entry ${entry.sequence} but withholds its value: ${why}`,
-          entry.proof?.receipt,
-        );
-      }
-      return entry;
-    }
-    const found = await this.#http
-      .json({ ...keyRoute("get", table, key, { at: moment(at) }), signal }, (fields) =>
-        readFound(fields, { table, key }),
-      )
-      .catch(absentIf("NotFound"));
-    if (!found || !prove) {
+    const prover = this.prover(options);
+    if (!prover) {
+      const found = await this.#claimed(table, key, textOf(at), signal);
       await this.#trust?.checkRelated(found?.ledgerId, signal);
       return found;
     }
-    const entry = await prove(found);
-    if (entry.deleted || !isWithin(entry, at)) {
+    const asked = parseAt(at);
+    const ledger = await prover.ledgerOf({ table, key });
+    const moment = await proveMoment(prover, table, asked, [ledger]);
+    const entry = await (moment.at ? this.#getAt(prover, table, key, moment) : prover.entry({ table, key }));
+    await prover.checkSilent([ledger]);
+    prover.verdict.unproved.add(entry ? "newest" : "absent");
+    return presentOf(entry);
+  }
+
+  /**
+   * @param {string} table
+   * @param {Uint8Array} key
+   * @param {number | string} [at]
+   * @param {AbortSignal} [signal]
+   */
+  #claimed(table, key, at, signal) {
+    return this.#http
+      .json({ ...keyRoute("get", table, key, { at }), signal }, (fields) => readFound(fields, { table, key }))
+      .catch(absentIf("NotFound"));
+  }
+
+  /**
+   * @param {Prover} prover
+   * @param {string} table
+   * @param {Uint8Array} key
+   * @param {Moment} moment
+   */
+  async #getAt(prover, table, key, moment) {
+    const { signal } = prover;
+    const claimed = await this.#claimed(table, key, moment.at, signal).catch(async (error) => {
+      if (!(error instanceof RefusedError && error.code === "Erased")) {
+        throw error;
+      }
+      // The refusal proves nothing. A listing names the entry, whose receipt tells.
+      const ledger = moment.heights.size === 1 ? [...moment.heights.keys()][0] : undefined;
+      const call = pageCall("scan", { prefix: key, ledger }, { table, at: moment.at, pageSize: 1, signal });
+      const [first] = (await this.#http.json(call, (page) => readPage(page, "entries", { table }))).items;
+      if (!first || !equal(first.key, key)) {
+        throw new UnprovedError("the server says that the value was erased, and names no entry");
+      }
+      return first;
+    });
+    const entry = claimed && (await prover.confirm(new Entry({ ...claimed, ledgerId: undefined })));
+    if (entry && !(await moment.includes(entry))) {
       throw new UnprovedError(
         `entry ${entry.sequence} is not a value of the state that was asked for`,
         entry.proof?.receipt,
@@ -212,7 +276,7 @@ export class Reads {
    */
   scan(options) {
     const { bounds, fits } = rangeOf(options, options.reverse);
-    return this.#entries("scan", { ...bounds, reverse: options.reverse }, options, fits);
+    return this.#entries(this.prover(options), "scan", { ...bounds, reverse: options.reverse }, options, fits);
   }
 
   /**
@@ -221,44 +285,90 @@ export class Reads {
    */
   find(options) {
     const { where, order, scanLimit } = options;
-    return this.#entries("find", { where, order, scan_limit: scanLimit }, options, () => true);
+    const query = { where, order, scan_limit: scanLimit };
+    return this.#entries(this.prover(options), "find", query, options, searched(options));
   }
 
   /**
+   * @param {Prover | undefined} prover
    * @param {string} path
    * @param {Query} query
    * @param {FindOptions} options
    * @param {Fits} fits
    * @returns {AsyncGenerator<Entry, void>}
    */
-  #entries(path, query, options, fits) {
-    const { table = "default", at } = options;
-    return listing(
-      (cursor) =>
-        this.#http.json(pageCall(path, query, options, cursor), (page) => readPage(page, "entries", { table })),
-      this.prover(options),
-      (entry, previous) => !entry.deleted && isWithin(entry, at) && fits(entry, previous),
-    );
+  async *#entries(prover, path, query, options, fits) {
+    const { table = "default", signal } = options;
+    /** @type {(at?: At) => (cursor?: string) => Promise<Page<Entry>>} */
+    const pagesAt = (at) => (cursor) =>
+      this.#http.json(pageCall(path, { ...query, authors: options.authors }, { ...options, at }, cursor), (page) => {
+        reportGaps(page, options);
+        return readPage(page, "entries", { table });
+      });
+    if (!prover) {
+      return yield* listing(pagesAt(options.at), undefined, fits);
+    }
+    const asked = parseAt(options.at);
+    const ledgers = await prover.trust.ledgers(signal);
+    const moment = await proveMoment(prover, table, asked, ledgers);
+    prover.verdict.unproved.add("newest").add("complete");
+    /** @type {Fits} */
+    const belongs = async (entry, previous) =>
+      !entry.deleted && (await moment.includes(entry)) && fits(entry, previous);
+    for await (const entry of listing(pagesAt(moment.at), (claimed) => prover.confirm(claimed), belongs)) {
+      if (isPresent(entry)) {
+        yield entry;
+      }
+    }
+    await prover.checkSilent(ledgers);
   }
 
   /**
    * @param {Bytes} given
-   * @param {ListOptions} options
+   * @param {HistoryOptions} options
    * @returns {AsyncGenerator<Entry, void>}
    */
   history(given, options) {
-    const { table = "default", pageSize: limit, signal } = options;
-    const key = toKey(given);
-    return listing(
+    const prover = this.prover(options);
+    if (!prover && options.at !== undefined) {
+      throw new TypeError("only a verified history takes at: give the client the option keys");
+    }
+    return this.#revisions(prover, toKey(given), options);
+  }
+
+  /**
+   * @param {Prover | undefined} prover
+   * @param {Uint8Array} key
+   * @param {HistoryOptions} options
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  async *#revisions(prover, key, { table = "default", pageSize: limit, at, ledgerId, signal }) {
+    const named = table.startsWith("_") ? ledgerId : undefined;
+    const revisions = listing(
       (cursor) =>
         this.#http
-          .json({ ...keyRoute("history", table, key, { limit, cursor }), signal }, (page) =>
+          .json({ ...keyRoute("history", table, key, { limit, cursor, ledger: named }), signal }, (page) =>
             readPage(page, "revisions", { table, key }),
           )
           .catch(cursor === undefined ? absentIf("NotFound") : undefined),
-      this.prover(options),
+      prover && ((claimed) => prover.confirm(new Entry({ ...claimed, ledgerId: named }))),
       (entry, previous) => entry.sequence > (previous?.sequence ?? -1),
     );
+    if (!prover) {
+      return yield* revisions;
+    }
+    const asked = parseAt(at);
+    const ledger = await prover.ledgerOf({ table, key, ledgerId });
+    const moment = await proveMoment(prover, table, asked, [ledger]);
+    prover.verdict.unproved.add("complete");
+    // The route knows no moment, so the history ends where it leaves the moment.
+    for await (const entry of revisions) {
+      if (!(await moment.includes(entry))) {
+        break;
+      }
+      yield entry;
+    }
+    await prover.checkSilent([ledger]);
   }
 
   /**
@@ -277,6 +387,7 @@ export class Reads {
      */
     const read = (text) => {
       const page = Fields.ofSuccess(text, String);
+      reportGaps(page, options);
       const items = page.list("groups").map((group) => ({
         count: Number(group.text("count", /^\d+$/)),
         values: /** @type {Group["values"]} */ (new Fields(group.all.values).all),
@@ -290,6 +401,23 @@ export class Reads {
 }
 
 /**
+ * @param {Fields} page
+ * @param {FindOptions} options
+ */
+function reportGaps(page, { onGaps }) {
+  if (onGaps && page.has("gaps")) {
+    const countOf = (/** @type {unknown} */ number) => Number(number) || 0;
+    onGaps(
+      page.list("gaps").map((gap) => ({
+        field: gap.text("field"),
+        missing: countOf(gap.all.missing),
+        unreadable: countOf(gap.all.unreadable),
+      })),
+    );
+  }
+}
+
+/**
  * A cursor contains its moment, so only the first page names one.
  *
  * @param {string} path
@@ -299,17 +427,6 @@ export class Reads {
  * @returns {Call}
  */
 function pageCall(path, query, { table, pageSize, at, signal }, cursor) {
-  const position = cursor === undefined ? { at: moment(at) } : { cursor };
+  const position = cursor === undefined ? { at: textOf(at) } : { cursor };
   return { path, query: { ...query, table, encoding: "base64", limit: pageSize, ...position }, signal };
-}
-
-/**
- * Whether a proved entry is not above the height that was asked for. With shards, a time or a cut may include later blocks.
- *
- * @param {Entry} entry
- * @param {At} [at]
- * @returns {boolean}
- */
-function isWithin(entry, at) {
-  return typeof at !== "number" || Number(entry.height) <= at;
 }

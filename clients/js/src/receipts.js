@@ -3,24 +3,31 @@
 import { Entry } from "./entry.js";
 import { absentIf, UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
-import { cosignedIfNeeded, proving } from "./ledger.js";
+import { caughtUp, cosignedIfNeeded, proving } from "./ledger.js";
+import { Verdict } from "./verdict.js";
 import { checkBundle, parseBundle } from "./verifier/bundle.js";
 import { equal } from "./verifier/bytes.js";
-import { ledgerOf } from "./verifier/checkpoint.js";
+import { keyText, ledgerOf } from "./verifier/checkpoint.js";
 import { checkParsed, parseReceipt } from "./verifier/receipt.js";
 import { checkWitnesses } from "./verifier/witnesses.js";
 
 /**
+ * @import { Facts } from "./entry.js"
  * @import { Http } from "./http.js"
  * @import { TrustedLedger } from "./ledger.js"
  * @import { Trust } from "./trust.js"
- * @import { Bundle, Call } from "./types.js"
+ * @import { Call, VerifiedOptions } from "./types.js"
+ * @import { Part } from "./verifier/bundle.js"
  * @import { Checkpoint as Note } from "./verifier/checkpoint.js"
- * @import { Receipt } from "./verifier/receipt.js"
+ * @import { Proved, Receipt } from "./verifier/receipt.js"
  * @import { Policy } from "./verifier/witnesses.js"
  */
 
-/** @typedef {{text: string, receipt: Receipt}} Served */
+/**
+ * @typedef {{text: string, receipt: Receipt}} Served
+ * @typedef {{table: string, key: Uint8Array, sequence?: number, ledgerId?: string, witnesses?: Policy}} Wanted an entry; without
+ *   a sequence the newest one of its key. `ledgerId` says whose system table is meant
+ */
 
 /**
  * @param {Http} http
@@ -43,115 +50,211 @@ export async function acceptReceipt(ledger, { receipt, text }, before, signal) {
   await ledger.checkSigned(receipt.checkpoint, text);
   const proved = await proving(checkParsed(receipt, ledger.signers, ledger.threshold), text);
   await ledger.advance(receipt.checkpoint, before, signal);
-  const { table, key, value, deleted, sequence, author, header } = proved;
-  const place = { ledgerId: ledger.id, sequence, height: header.height, timestamp: header.timestamp };
-  const proof = { receipt: text, signers: proved.signed };
-  return new Entry({
-    table,
-    key: key.slice(),
-    value,
-    deleted,
-    author,
-    expiresAt: proved.expiresAt || undefined,
-    ...place,
-    proof,
-  });
+  return { ...proved, text };
 }
 
-/**
- * Proves the entry of a key with this sequence, or its newest one. Undefined if the server says that there is none.
- *
- * @param {Trust} trust
- * @param {string} table
- * @param {Uint8Array} key
- * @param {number} [sequence]
- * @param {AbortSignal} [signal]
- * @param {{ witnesses?: Policy, ledgerId?: string }} [options] `ledgerId` says whose system table is meant
- * @returns {Promise<Entry | undefined>}
- */
-export async function proveEntry(trust, table, key, sequence, signal, { witnesses, ledgerId } = {}) {
-  const system = table.startsWith("_");
-  const ledger = await (system ? trust.ledger(ledgerId, signal) : trust.holder(table, key, signal));
-  const named = system ? ledger.parameter : undefined;
-  /** @param {boolean} cosigned */
-  const prove = async (cosigned) => {
-    // Witnesses cosign only from time to time, so their checkpoint may be older than the remembered one.
-    const before = witnesses ? undefined : await ledger.remembered();
-    const call = {
-      ...keyRoute("receipt", table, key, { sequence, ledger: named, cosigned, witnessed: Boolean(witnesses) }),
-      signal,
-    };
-    const served = await fetchReceipt(trust.http, call).catch(absentIf("NotFound"));
-    if (!served) {
-      // A server that was rewound has lost keys. That does not pass for absence, unless it also lies about its checkpoint.
-      await ledger.newest(signal);
-      return undefined;
-    }
-    const { receipt, text } = served;
-    if (receipt.table !== table || !equal(receipt.key, key) || (sequence ?? receipt.sequence) !== receipt.sequence) {
-      throw new UnprovedError("the receipt is for another entry than the one that was asked for", text);
-    }
-    if (witnesses) {
-      await proving(checkWitnesses(receipt.checkpoint, witnesses), text);
-    }
-    return acceptReceipt(ledger, served, before, signal);
-  };
-  return ledger.caughtUp(prove, signal);
-}
+/** Fetches and checks the evidence of one call, and fills in its verdict. */
+export class Prover {
+  /** @type {Set<TrustedLedger>} The ledgers that have shown a checkpoint in this call. */
+  #heard = new Set();
 
-/**
- * Proves an entry that came without a proof. All of the result is from the receipt.
- *
- * @param {Trust} trust
- * @param {Entry} claimed
- * @param {AbortSignal} [signal]
- * @returns {Promise<Entry>}
- */
-export async function confirm(trust, claimed, signal) {
-  const proved = await proveEntry(trust, claimed.table, claimed.key, claimed.sequence, signal);
-  if (proved?.deleted !== claimed.deleted || (claimed.value && !(proved.value && equal(proved.value, claimed.value)))) {
-    throw new UnprovedError(
-      `no receipt confirms what the server has sent as entry ${claimed.sequence}`,
-      proved?.proof?.receipt,
-    );
+  /**
+   * @param {Trust} trust
+   * @param {VerifiedOptions} options
+   */
+  constructor(trust, { signal, verdict = new Verdict() }) {
+    this.trust = trust;
+    this.signal = signal;
+    this.verdict = verdict;
   }
-  return proved;
+
+  /**
+   * Notes a checkpoint whose signatures are checked.
+   *
+   * @param {TrustedLedger} ledger
+   * @param {Note} checkpoint
+   */
+  note(ledger, { origin, signatures }) {
+    this.#heard.add(ledger);
+    for (const key of ledger.signers.flat()) {
+      if (key.name === origin && signatures.some(({ name, id }) => name === key.name && id === key.id)) {
+        this.verdict.keys.add(keyText(key));
+      }
+    }
+  }
+
+  /**
+   * Checks the newest checkpoint of those ledgers that have given no evidence. A server that was rewound has lost keys, and
+   * that must not pass for absence.
+   *
+   * @param {TrustedLedger[]} ledgers
+   */
+  async checkSilent(ledgers) {
+    const silent = ledgers.filter((ledger) => !this.#heard.has(ledger));
+    await Promise.all(silent.map(async (ledger) => this.note(ledger, await ledger.newest(this.signal))));
+  }
+
+  /**
+   * @param {Wanted} wanted
+   * @returns {Promise<TrustedLedger>}
+   */
+  ledgerOf({ table, key, ledgerId }) {
+    return table.startsWith("_")
+      ? this.trust.ledger(ledgerId, this.signal)
+      : this.trust.holder(table, key, this.signal);
+  }
+
+  /**
+   * What the receipt of an entry proves. Undefined if the server says that there is none.
+   *
+   * @param {Wanted} wanted
+   * @returns {Promise<(Proved & {text: string}) | undefined>}
+   */
+  async receipt(wanted) {
+    const { table, key, sequence, witnesses } = wanted;
+    const { signal } = this;
+    const ledger = await this.ledgerOf(wanted);
+    const query = { sequence, ledger: table.startsWith("_") ? ledger.parameter : undefined, witnessed: !!witnesses };
+    /** @param {boolean} cosigned */
+    const prove = async (cosigned) => {
+      // Witnesses cosign only from time to time, so their checkpoint may be older than the remembered one.
+      const before = witnesses ? undefined : await ledger.remembered();
+      const call = { ...keyRoute("receipt", table, key, { ...query, cosigned }), signal };
+      const served = await fetchReceipt(this.trust.http, call).catch(absentIf("NotFound"));
+      if (!served) {
+        await this.checkSilent([ledger]);
+        return undefined;
+      }
+      const { receipt, text } = served;
+      if (receipt.table !== table || !equal(receipt.key, key) || (sequence ?? receipt.sequence) !== receipt.sequence) {
+        throw new UnprovedError("the receipt is for another entry than the one that was asked for", text);
+      }
+      if (witnesses) {
+        await proving(checkWitnesses(receipt.checkpoint, witnesses), text);
+      }
+      const proved = await acceptReceipt(ledger, served, before, signal);
+      this.note(ledger, receipt.checkpoint);
+      return proved;
+    };
+    return caughtUp([ledger], prove, signal);
+  }
+
+  /**
+   * The same as an entry.
+   *
+   * @param {Wanted} wanted
+   * @returns {Promise<Entry | undefined>}
+   */
+  async entry(wanted) {
+    const proved = await this.receipt(wanted);
+    return proved && this.complete(factsOf(proved));
+  }
+
+  /**
+   * Makes an entry of proved facts. If a put lacks its value, it finds out whether the ledger records an erasure.
+   *
+   * @param {Facts & Required<Pick<Facts, "proof">> & {saltLength: number}} facts
+   * @returns {Promise<Entry>}
+   */
+  async complete(facts) {
+    if (facts.value || facts.deleted) {
+      return new Entry({ ...facts, state: facts.deleted ? "deleted" : "present" });
+    }
+    const key = new Uint8Array(8);
+    new DataView(key.buffer).setBigUint64(0, BigInt(facts.sequence));
+    // Only a value with a salt can be erased. A server of release 0.1.0 shows erasures only to auditors.
+    const erasure =
+      facts.saltLength > 0
+        ? await this.receipt({ table: "_erasures", key, ledgerId: facts.ledgerId }).catch(absentIf("Forbidden"))
+        : undefined;
+    if (!erasure || erasure.deleted) {
+      this.verdict.unproved.add("withheld");
+      return new Entry({ ...facts, state: "withheld" });
+    }
+    const record = new Entry({ ...factsOf(erasure), state: erasure.value ? "present" : "withheld" });
+    return new Entry({ ...facts, state: "erased", proof: { ...facts.proof, erasure: record } });
+  }
+
+  /**
+   * Proves an entry that came without a proof. All of the result is from the receipt, whose value may be erased by now.
+   *
+   * @param {Entry} claimed
+   * @returns {Promise<Entry>}
+   */
+  async confirm({ table, key, sequence, ledgerId, deleted, value }) {
+    const proved = await this.entry({ table, key, sequence, ledgerId });
+    if (proved?.deleted !== deleted || (value && proved.value && !equal(proved.value, value))) {
+      throw new UnprovedError(
+        `no receipt confirms what the server has sent as entry ${sequence}`,
+        proved?.proof?.receipt,
+      );
+    }
+    return proved;
+  }
+
+  /**
+   * The checked bundle of a transaction.
+   *
+   * @param {string} transaction
+   */
+  bundle(transaction) {
+    const { trust, signal } = this;
+    return cosignedIfNeeded(async (cosigned) => {
+      const [{ signers, threshold }] = await trust.ledgers(signal);
+      const call = { path: `tx/${encodeURIComponent(transaction)}/receipt`, query: { cosigned }, signal };
+      const [json, parsed] = await trust.http.send(call, (text) => /** @type {const} */ ([text, parseBundle(text)]));
+      await this.checkSigned(parsed, json);
+      const parts = await proving(checkBundle(json, signers, threshold), json);
+      if (!equal(parts[0].outcome.key, new TextEncoder().encode(transaction))) {
+        throw new UnprovedError("the bundle is for another transaction than the one that was asked for", json);
+      }
+      await this.acceptParts(parts, json);
+      return { json, parts };
+    });
+  }
+
+  /**
+   * @param {{receipt: Receipt}[]} parts
+   * @param {string} evidence
+   */
+  async checkSigned(parts, evidence) {
+    for (const { checkpoint } of parts.map(({ receipt }) => receipt)) {
+      await (await this.trust.ledger(ledgerOf(checkpoint.origin), this.signal)).checkSigned(checkpoint, evidence);
+    }
+  }
+
+  /**
+   * Checks that valid parts have each key in its shard, and remembers their checkpoints.
+   *
+   * @param {Pick<Part, "outcome" | "entries">[]} parts
+   * @param {string} evidence
+   */
+  async acceptParts(parts, evidence) {
+    const { trust, signal } = this;
+    for (const { outcome, entries } of parts) {
+      const { ledgerId } = outcome.header;
+      for (const { table, key } of entries) {
+        if ((await this.ledgerOf({ table, key, ledgerId })).id !== ledgerId) {
+          const problem = `a key of table ${table} is in ledger ${ledgerId}, and belongs to another shard`;
+          throw new UnprovedError(problem, evidence);
+        }
+      }
+    }
+    for (const { outcome } of parts) {
+      const ledger = await trust.ledger(outcome.header.ledgerId, signal);
+      // A commit is final, so an older checkpoint of the same history will do.
+      await ledger.advance(outcome.checkpoint, undefined, signal);
+      this.note(ledger, outcome.checkpoint);
+    }
+  }
 }
 
-/**
- * @param {Trust} trust
- * @param {string} transaction
- * @param {AbortSignal} [signal]
- * @returns {Promise<Bundle>}
- */
-export async function proveBundle(trust, transaction, signal) {
-  const [{ signers, threshold }] = await trust.ledgers(signal);
-  return cosignedIfNeeded(async (cosigned) => {
-    const call = { path: `tx/${encodeURIComponent(transaction)}/receipt`, query: { cosigned }, signal };
-    const [json, parsed] = await trust.http.send(call, (text) => /** @type {const} */ ([text, parseBundle(text)]));
-    for (const { receipt } of parsed) {
-      await (await trust.ledger(ledgerOf(receipt.checkpoint.origin), signal)).checkSigned(receipt.checkpoint, json);
-    }
-    const parts = await proving(checkBundle(json, signers, threshold), json);
-    if (!equal(parts[0].outcome.key, new TextEncoder().encode(transaction))) {
-      throw new UnprovedError("the bundle is for another transaction than the one that was asked for", json);
-    }
-    /** @type {Bundle["writes"]} */
-    const writes = [];
-    for (const { outcome, entries, first } of parts) {
-      const { ledgerId, height } = outcome.header;
-      for (const [i, { table, key, deleted }] of entries.entries()) {
-        if (!table.startsWith("_") && (await trust.holder(table, key, signal)).id !== ledgerId) {
-          throw new UnprovedError(
-            `a key of table ${table} is in ledger ${ledgerId}, and belongs to another shard`,
-            json,
-          );
-        }
-        writes.push({ table, key, deleted, ledgerId, sequence: first + i, height });
-      }
-      // A commit is final, so an older checkpoint of the same history will do.
-      await (await trust.ledger(ledgerId, signal)).advance(outcome.checkpoint, undefined, signal);
-    }
-    return { json, writes };
-  });
+/** @param {Proved & {text: string}} proved */
+export function factsOf({ table, key, value, deleted, sequence, author, expiresAt, saltLength, header, text, signed }) {
+  const { ledgerId, height, timestamp } = header;
+  return {
+    ...{ table, key: key.slice(), value, deleted, author, expiresAt: expiresAt || undefined, saltLength },
+    ...{ ledgerId, sequence, height, timestamp },
+    proof: { receipt: text, signers: signed },
+  };
 }

@@ -2,16 +2,19 @@ import { toBase64, toKey } from "./codec.js";
 import { readFound } from "./entry.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError, UnreachableError } from "./errors.js";
 import { Backoff } from "./http.js";
-import { listing, rangeOf, readPage } from "./reads.js";
-import { encode } from "./writes.js";
+import { listing, presentOf, rangeOf, readPage } from "./reads.js";
+import { isPresent } from "./verifier/state.js";
+import { encode, randomHex, sentOf } from "./writes.js";
 
 /**
  * @import { Fields } from "./codec.js"
  * @import { Entry } from "./entry.js"
  * @import { Http } from "./http.js"
  * @import { Reads } from "./reads.js"
+ * @import { Prover } from "./receipts.js"
  * @import { Bytes, Call, ListOptions, Operation, Range } from "./types.js"
- * @import { ReadOptions, TransactOptions, Transaction, Written } from "./types.js"
+ * @import { ProvedWrite, ReadOptions, TransactOptions, Transaction, Written } from "./types.js"
+ * @import { SentWrite } from "./verifier/written.js"
  * @import { Writes } from "./writes.js"
  */
 
@@ -37,7 +40,15 @@ class OpenTransaction {
    *
    * @type {Map<string, (string | undefined)[]>}
    */
-  #written = new Map();
+  #values = new Map();
+  /**
+   * The last write of each key.
+   *
+   * @type {Map<string, SentWrite>}
+   */
+  sent = new Map();
+  /** @type {ProvedWrite[] | undefined} */
+  written;
   /**
    * The last request. Each one waits for the one before it, and none follows a failed one.
    *
@@ -73,29 +84,42 @@ class OpenTransaction {
   async get(given, options = {}) {
     const { table = "default", forUpdate } = options;
     const key = toKey(given);
-    const prove = this.#prover(options);
+    const prover = this.#prover(options);
     const body = { table, key: toBase64(key), for_update: forUpdate };
     const found = await this.#step("get", body, (fields) => readFound(fields, { table, key, sequence: -1 })).catch(
       absentIf("NotFound"),
     );
-    return found && prove ? prove(found) : found;
+    if (!prover) {
+      return found;
+    }
+    if (!found) {
+      await prover.checkSilent([await prover.ledgerOf({ table, key })]);
+    }
+    return presentOf(found && (await this.#prove(prover, found)));
   }
 
   /**
    * @param {ListOptions & Range} [options]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  scan(options = {}) {
+  async *scan(options = {}) {
     const { table = "default", pageSize: limit } = options;
     const { bounds, fits } = rangeOf(options);
     const range = Object.fromEntries(Object.entries(bounds).map(([name, key]) => [name, key && toBase64(key)]));
     /** @param {Fields} page */
     const read = (page) => readPage(page, "entries", { table, sequence: -1, ledgerId: undefined });
-    return listing(
+    const prover = this.#prover(options);
+    prover?.verdict.unproved.add("complete");
+    for await (const entry of listing(
       (cursor) => this.#step("scan", { table, ...range, limit, cursor }, read),
-      this.#prover(options),
-      fits,
-    );
+      prover && ((claimed) => this.#prove(prover, claimed)),
+      (one, previous) => !one.deleted && fits(one, previous),
+    )) {
+      if (!prover || isPresent(entry)) {
+        yield entry;
+      }
+    }
+    await prover?.checkSilent(await prover.trust.ledgers(this.#signal));
   }
 
   /**
@@ -123,31 +147,35 @@ class OpenTransaction {
   #write(operation) {
     const body = encode(operation);
     const name = `${body.key} ${body.table}`;
-    return this.#step(
-      operation.type,
-      body,
-      () => void this.#written.set(name, [...(this.#written.get(name) ?? []), body.value]),
-      "once",
-    );
+    const record = () => {
+      const values = this.#values.get(name) ?? [];
+      const optional = body.value === undefined && values.some((value) => value !== undefined);
+      this.#values.set(name, [...values, body.value]);
+      this.sent.set(name, { ...sentOf(body), optional });
+    };
+    return this.#step(operation.type, body, record, "once");
+  }
+
+  /** @param {ReadOptions} options */
+  #prover({ verify, verdict }) {
+    const prover = this.#reads.prover({ verify, verdict, signal: this.#signal });
+    prover?.verdict.unproved.add("newest");
+    return prover;
   }
 
   /**
-   * @param {ReadOptions} options
-   * @returns {((entry: Entry) => Promise<Entry>) | undefined}
+   * @param {Prover} prover
+   * @param {Entry} claimed
    */
-  #prover(options) {
-    const prove = this.#reads.prover({ verify: options.verify, signal: this.#signal });
-    /** @param {Entry} entry */
-    const own = async (entry) => {
-      if (
-        !entry.value ||
-        !this.#written.get(`${toBase64(entry.key)} ${entry.table}`)?.includes(toBase64(entry.value))
-      ) {
-        throw new UnprovedError("the server shows a value as a write of this transaction, which has not written it");
-      }
-      return entry;
-    };
-    return prove && ((entry) => (entry.sequence < 0 ? own(entry) : prove(entry)));
+  async #prove(prover, claimed) {
+    const { table, key, value, sequence } = claimed;
+    if (sequence >= 0) {
+      return prover.confirm(claimed);
+    }
+    if (!value || !this.#values.get(`${toBase64(key)} ${table}`)?.includes(toBase64(value))) {
+      throw new UnprovedError("the server shows a value as a write of this transaction, which has not written it");
+    }
+    return claimed;
   }
 
   /**
@@ -278,15 +306,29 @@ class OpenTransaction {
  * @param {TransactOptions} options
  * @returns {Promise<T>}
  */
-export async function transact({ http, reads, writes }, work, { readOnly, signal }) {
+export async function transact({ http, reads, writes }, work, options) {
+  const { readOnly, signal } = options;
+  const prover = await writes.prover(options);
   const backoff = new Backoff(http.retryFor);
   for (;;) {
-    const id = await http.json({ path: "tx", body: { read_only: readOnly }, signal }, (begun) => begun.text("tx_id"));
+    const began = performance.now();
+    // The nonce tells the evidence of this transaction from that of an equal, older one.
+    const nonce = prover && !readOnly ? randomHex(8) : undefined;
+    const call = { path: "tx", body: { read_only: readOnly, nonce }, signal };
+    const id = await http.json(call, (begun) => begun.text("tx_id"));
+    if (nonce && !id.endsWith(nonce)) {
+      throw new UnprovedError(`the server has not begun a new transaction: the id ${id} lacks the nonce ${nonce}`);
+    }
     const transaction = new OpenTransaction(id, http, reads, signal);
     try {
       const result = await work(transaction);
       const written = await transaction.commit();
-      if (written) {
+      const sent = [...transaction.sent.values()];
+      if (prover) {
+        prover.verdict.unproved.add("conditions");
+        const all = { writes: sent, id, isTransaction: true, began };
+        transaction.written = sent.length > 0 ? (await writes.prove(prover, all)).written : [];
+      } else if (written) {
         await writes.done(written, signal);
       }
       return result;

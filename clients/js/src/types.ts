@@ -1,6 +1,7 @@
 // The types that several files share. The other files are plain JavaScript, so the server's pages load them without a build.
 
 import type { Entry } from "./entry.js";
+import type { Verdict } from "./verdict.js";
 
 export interface Options extends HttpOptions, TrustOptions {
   /**
@@ -28,6 +29,11 @@ export interface HttpOptions {
 export interface CallOptions {
   /** Ends the call with the signal's reason. A write that may have arrived ends with an `OutcomeUnknownError`. */
   signal?: AbortSignal;
+}
+
+export interface VerifiedOptions extends CallOptions {
+  /** The call fills it in with the keys that have signed its answer, and with what is not proved. It implies `verify`. */
+  verdict?: Verdict;
 }
 
 export type Query = Record<string, string | number | boolean | Uint8Array | undefined>;
@@ -65,6 +71,8 @@ export interface Proof {
   state?: string;
   /** How many of your signers have signed it. */
   signers: number;
+  /** Of an erased entry: its proved entry in `_erasures`. Only auditors get its value, which has the reason. */
+  erasure?: Entry;
 }
 
 /** An entry that a watch delivers. */
@@ -73,10 +81,10 @@ export interface Change extends Entry {
   readonly eventId: string;
 }
 
-/** An earlier state: the height of a block, a time, or with shards a cut such as "12.40.7". */
+/** An earlier state: the height of a block, a time, a date such as "2026-06-30", or with shards a cut such as "12.40.7". */
 export type At = number | Date | string;
 
-export interface ReadOptions extends CallOptions {
+export interface ReadOptions extends VerifiedOptions {
   /** Default: "default". */
   table?: string;
   /** Whether each entry must be proved. Default: whether the client has keys. */
@@ -92,6 +100,11 @@ export interface ListOptions extends ReadOptions {
   pageSize?: number;
 }
 
+export interface HistoryOptions extends ListOptions, GetOptions {
+  /** Each shard has system tables of its own, and this chooses among them. Default: shard 0. */
+  ledgerId?: string;
+}
+
 export interface Range {
   prefix?: Bytes;
   /** The first key. */
@@ -102,18 +115,22 @@ export interface Range {
 
 export interface ScanOptions extends ListOptions, GetOptions, Range {
   reverse?: boolean;
+  /** Asks for the author and the time of entries that are not verified. */
+  authors?: boolean;
 }
 
-export interface FindOptions extends ListOptions, GetOptions {
+export interface FindOptions extends ListOptions, GetOptions, Pick<ScanOptions, "authors"> {
   /** A condition on the JSON values, such as `city = "Basel" and total > 100`. */
   where?: string;
   /** Fields to sort by, such as "date:desc". */
   order?: string;
   /** How many entries the server may read before it gives up. */
   scanLimit?: number;
+  /** Is told with each page what the server says that it could not read. */
+  onGaps?: (gaps: Gap[]) => void;
 }
 
-export interface GroupOptions extends Omit<FindOptions, "order"> {
+export interface GroupOptions extends Omit<FindOptions, "order" | "authors"> {
   groupBy?: string;
   sum?: string;
   min?: string;
@@ -161,7 +178,9 @@ export type Operation = Condition & { key: Bytes; table?: string } & (
     | { type: "delete" }
   );
 
-export interface WriteOptions extends CallOptions {
+export interface WriteOptions extends VerifiedOptions {
+  /** Resolves only when the ledger proves that it has the write as it was sent. Needs keys. Default: false. */
+  verify?: boolean;
   /** Default: "default". */
   table?: string;
   /** For 24 hours, the same write with the same id is not done twice. The client makes an id where a write needs one. */
@@ -173,7 +192,14 @@ export interface PutOptions extends WriteOptions, Condition {
   ttlSeconds?: number;
 }
 
-/** Where a write is, as the server says. It is on disk, but only its receipt proves it. */
+/** The proved place of one put or delete. */
+export interface ProvedWrite extends Omit<Commit, "transactionId" | "written"> {
+  table: string;
+  key: Uint8Array;
+  deleted: boolean;
+}
+
+/** Where a write is: as the server says, or with `verify` as the ledger proves. */
 export interface Commit {
   ledgerId: string;
   /** The sequence of the first operation. */
@@ -182,10 +208,12 @@ export interface Commit {
   blockHash: string;
   /** In microseconds since the Unix epoch. */
   timestamp: number;
-  /** Whether the same write had been done before. */
+  /** Whether the same write had been done before. With `verify`, only a value that a write-once key already had counts. */
   existing: boolean;
   /** The id for `bundle`, if the batch spans several shards. */
   transactionId?: string;
+  /** With `verify`: the place of each operation, in their order. */
+  written?: ProvedWrite[];
 }
 
 export interface Table {
@@ -197,7 +225,9 @@ export interface Table {
   proved: boolean;
 }
 
-export interface TransactOptions extends CallOptions {
+export interface TransactOptions extends VerifiedOptions {
+  /** Resolves only when the ledger proves that it has the last write of each key. Needs keys. Default: false. */
+  verify?: boolean;
   /** It can read any amount at one moment, and meets no conflict. */
   readOnly?: boolean;
 }
@@ -206,6 +236,8 @@ export interface TransactOptions extends CallOptions {
 export interface Transaction {
   /** After the commit, `bundle` proves the transaction by this id. */
   readonly id: string;
+  /** After a commit with `verify`: the place of the last write of each key. */
+  readonly written?: ProvedWrite[];
   /** With `forUpdate`, it locks the key until the end. */
   get(key: Bytes, options?: Omit<ReadOptions, "signal"> & { forUpdate?: boolean }): Promise<Entry | undefined>;
   scan(options?: Omit<ListOptions, "signal"> & Range): AsyncGenerator<Entry, void>;
@@ -304,4 +336,5 @@ export interface Problem {
   operations?: number[];
   currentSequence?: number;
   retryAfter?: number;
+  foreign?: boolean;
 }

@@ -150,14 +150,15 @@ export async function watch(http, reads, options) {
   const { table = "default", values = true, ledgerId: ledger, signal } = options;
   const key = options.key === undefined ? undefined : toKey(options.key);
   const prefix = options.prefix === undefined ? undefined : toBytes(options.prefix, "prefix");
-  const prove = reads.prover(options);
+  const prover = reads.prover(options);
+  prover?.verdict.unproved.add("complete");
   const call = { path: "watch", query: { table, key, prefix, ledger, values, encoding: "base64" }, signal };
   /** @type {Map<string | undefined, number>} */
   const proved = new Map();
 
   async function* changes() {
     for await (const next of follow(http, call, options)) {
-      const entry = next && prove ? await prove(next.entry) : next?.entry;
+      const entry = next && prover ? await prover.confirm(next.entry) : next?.entry;
       if (entry?.proof) {
         const first = proved.get(entry.ledgerId) ?? (options.after === undefined ? options.from : 0) ?? 0;
         const inTable = table === "*" ? !entry.table.startsWith("_") : entry.table === table;

@@ -1,14 +1,17 @@
 import { toBase64, toBytes, toKey } from "./codec.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
+import { Prover } from "./receipts.js";
 import { base64, hex } from "./verifier/bytes.js";
+import { checkCanProve, proveWritten, UndeclaredTable } from "./written.js";
 
 /**
  * @import { Fields } from "./codec.js"
  * @import { Http } from "./http.js"
  * @import { ProvedReads } from "./proved.js"
  * @import { Trust } from "./trust.js"
- * @import { Call, Commit, Operation, Table, WriteOptions, Written } from "./types.js"
+ * @import { Call, Commit, Operation, Table, VerifiedOptions, WriteOptions, Written } from "./types.js"
+ * @import { Sent, SentWrite } from "./verifier/written.js"
  */
 
 /**
@@ -35,6 +38,19 @@ export function encode(operation, table = "default") {
     if_absent: operation.ifAbsent || undefined,
   };
 }
+
+/**
+ * What an encoded operation writes.
+ *
+ * @param {ReturnType<typeof encode>} encoded
+ * @returns {SentWrite}
+ */
+export function sentOf({ table, key, value, ttl_seconds: ttlSeconds }) {
+  return { table, key: base64(key, "key"), value: value === undefined ? null : base64(value, "value"), ttlSeconds };
+}
+
+/** @param {number} bytes */
+export const randomHex = (bytes) => hex(crypto.getRandomValues(new Uint8Array(bytes)));
 
 /**
  * @param {Fields} done
@@ -67,6 +83,7 @@ export class Writes {
    */
   #policies = new Map([["default", "write-once"]]);
   #mayList = true;
+  #canProve = false;
 
   /**
    * @param {Http} http
@@ -84,26 +101,26 @@ export class Writes {
    * @param {WriteOptions} options
    * @returns {Promise<Commit>}
    */
-  async batch(given, { table, requestId, signal }) {
+  async batch(given, options) {
+    const { table, signal } = options;
+    let { requestId } = options;
     if (requestId !== undefined && !/^[!-~]{1,128}$/.test(requestId)) {
       throw new TypeError("a requestId has 1 to 128 printable ASCII characters and no spaces");
+    }
+    if (given.length === 0 && (options.verify ?? options.verdict)) {
+      throw new TypeError("a verified batch needs at least one operation");
     }
     const operations = given.map((operation) => ({ type: operation.type, ...encode(operation, table) }));
     // A condition that held may fail when the write is repeated, because of the write itself.
     const plain = operations.every(
       (one) => one.type === "put" && !(one.ttl_seconds || one.if_absent) && one.if_sequence === undefined,
     );
-    if (
-      !requestId &&
-      !(
-        plain &&
-        (await this.#areWriteOnce(
-          operations.map((one) => one.table),
-          signal,
-        ))
-      )
-    ) {
-      requestId = hex(crypto.getRandomValues(new Uint8Array(16)));
+    const began = performance.now();
+    const prover = await this.prover(options);
+    // The id also tells the evidence of this write from that of an equal, older one.
+    const tables = operations.map((one) => one.table);
+    if (!requestId && (prover || !(plain && (await this.#areWriteOnce(tables, signal))))) {
+      requestId = randomHex(16);
     }
     const call = { path: "batch", body: { encoding: "base64", operations }, requestId, signal };
     const commit = await this.#send(call, readCommit).catch(async (error) => {
@@ -114,15 +131,70 @@ export class Writes {
       // A caller who may read gets the first commit if the value is the same. So if the key can be read, nothing was written.
       const { table, key } = operations[refusal.operations[0]] ?? operations[0];
       throw await this.#http
-        .send({ ...keyRoute("get", table, base64(key, "key")), signal }, String)
+        .json({ ...keyRoute("get", table, base64(key, "key")), signal }, String)
         .catch(absentIf("NotFound", "Erased"))
         .then(
           () => refusal,
           () => error,
         );
     });
-    await this.done(commit, signal);
-    return commit;
+    if (!prover || !requestId) {
+      await this.done(commit, signal);
+      return commit;
+    }
+    if (operations.some((one) => one.if_absent || one.if_sequence !== undefined)) {
+      prover.verdict.unproved.add("conditions");
+    }
+    const sent = { writes: operations.map(sentOf), id: requestId, isTransaction: false, began };
+    const { written, transactionId } = await this.prove(prover, sent, commit);
+    const [{ ledgerId, sequence, height, blockHash, timestamp }] = written;
+    const existing = written.every((write) => write.existing);
+    return { ledgerId, sequence, height, blockHash, timestamp, existing, transactionId, written };
+  }
+
+  /**
+   * What proves a write, once it is known that the server can. Undefined if the write is not to be verified.
+   *
+   * @param {VerifiedOptions & {verify?: boolean}} options
+   */
+  async prover(options) {
+    if (!(options.verify ?? options.verdict)) {
+      return undefined;
+    }
+    if (!this.#trust) {
+      throw new TypeError(
+        "a write cannot be verified without the ledger's public keys: give the client the option keys",
+      );
+    }
+    if (!this.#canProve) {
+      await checkCanProve(this.#trust, options.signal);
+      this.#canProve = true;
+    }
+    return new Prover(this.#trust, options);
+  }
+
+  /**
+   * Proves a write that the server has acknowledged. If that fails, it may have been done.
+   *
+   * @param {Prover} prover
+   * @param {Sent} sent
+   * @param {Commit} [claimed] the answer to a batch
+   */
+  async prove(prover, sent, claimed) {
+    const proved = await proveWritten(prover, sent, claimed?.ledgerId).catch((error) => {
+      if (error instanceof UndeclaredTable && claimed?.existing) {
+        const message =
+          "the server says that the key already has this value; this request wrote nothing, and nothing is proved";
+        throw new RefusedError({ status: 409, code: "DuplicateKey", message });
+      }
+      const unknown = new OutcomeUnknownError(error, !sent.isTransaction, sent.isTransaction ? undefined : sent.id);
+      unknown.transactionId = sent.isTransaction ? sent.id : undefined;
+      throw unknown;
+    });
+    for (const { ledgerId, height } of proved.written) {
+      await this.#proved?.wrote({ ledgerId, height });
+    }
+    return proved;
   }
 
   /**

@@ -10,3 +10,4 @@ import "./manual.js";
 import "./fork.js";
 import "./shards.js";
 import "./proved.js";
+import "./verified.js";

@@ -91,7 +91,7 @@ describe("calls", { timeout: 120_000 }, () => {
     assert.equal(await db.get("life", { table }), undefined);
     clock.mock.restore();
     await api(url, "erase", { table, key: "life", sequence_number: sequence, reason: "asked" });
-    await assert.rejects(db.get("life", { table }), { name: "UnprovedError", message: /withholds/ });
+    await assert.rejects(db.get("life", { table }), { name: "UnprovedError", state: "erased" });
     await assert.rejects(db.get("life", { table, verify: false }), { code: "Erased" });
     const history = await all(db.history("life", { table, pageSize: 1 }));
     assert.deepEqual(

@@ -29,6 +29,9 @@ describe("a forked server", { timeout: 120_000 }, () => {
       await assert.rejects(db.get("common"), expected);
       await assert.rejects(db.get("only-real"), expected);
       await assert.rejects(all(db.history("common")), expected);
+      await assert.rejects(all(db.history("only-real")), expected);
+      await assert.rejects(all(db.scan({ prefix: "only-real" })), expected);
+      await assert.rejects(db.get("only-real", { at: 1 }), expected);
       await assert.rejects(db.checkpoints(), expected);
       await assert.rejects(db.evidence({ key: "common" }), expected);
       assert.equal(await checkpoints.load(trusted.ledgerId), trusted.note);

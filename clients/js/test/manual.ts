@@ -21,7 +21,7 @@ describe("the manual", { timeout: 120_000 }, () => {
   test("the examples of the client's README run", async () => {
     assert.match(
       await runBlocks("clients/js/README.md"),
-      /^paid 120 EUR \{"version":1.*\nbob\n.*'100'.*\n75\nada .*\ntrue\n2026-03\/001 120 EUR\ntrue\n5 live\n$/s,
+      /^paid 120 EUR \{"version":1.*\nbob\n.*'100'.*\n75\nada .*\n1 false \[.*\ntrue\n2026-03\/001 120\ntrue\n5 live\n$/s,
     );
   });
 

@@ -77,7 +77,6 @@ describe("proved reads", { timeout: 240_000, concurrency: true }, () => {
       () => db.transact((tx) => all(tx.scan({ table }))),
       () => all(db.scan({ table, reverse: true })),
       () => all(db.scan({ table, prefix: "x".repeat(201) })),
-      () => db.get("a", { table, at: new Date() }),
       () => db.stateProof({ table, get: "a", prefix: "a" }),
       () => new BlockDb(url, { keys }).stateProof({ table }),
     ]) {
@@ -189,7 +188,7 @@ describe("proved reads", { timeout: 240_000, concurrency: true }, () => {
 
     const ledgers = (await db.checkpoints()).map((one) => one.ledgerId);
     const deceived = () => all(new BlockDb(front.url, { keys: keys[0][0], proved: true }).scan({ table }), 1);
-    redirect(front, ledgers[1], ledgers[0]);
+    redirect(front, new RegExp(`(at=\\d+&.*)?ledger=${ledgers[1]}`), `ledger=${ledgers[0]}`);
     await assert.rejects(deceived(), unproved(/must come from ledger/));
     front.answer = (asked) =>
       asked.path.includes("_shards")

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { describe, type TestContext, test } from "node:test";
 import { BlockDb, type Options, OutcomeUnknownError } from "blockdb";
 import { freePorts } from "./servers.js";
@@ -74,14 +76,35 @@ describe("retries", { timeout: 120_000 }, () => {
       assert.ok(error instanceof OutcomeUnknownError && error.retrySafe);
       assert.equal(error.requestId, ids()[0]);
     }
-    await assert.rejects((await answering(t, ["cut", ABSENT])).db.delete("k"), { code: "NotFound" });
+    await assert.rejects((await answering(t, ["cut", ABSENT])).db.delete("k"), OutcomeUnknownError);
+    await assert.rejects((await answering(t, ["cut", problem(412, "Failed")])).db.delete("k"), { code: "Failed" });
     const duplicate = problem(409, "DuplicateKey");
     const writer = await answering(t, ["cut", duplicate, problem(403, "Forbidden")]);
     await assert.rejects(writer.db.put("k", "v"), OutcomeUnknownError);
-    const reader = await answering(t, ["cut", duplicate, { status: 200, body: "{}" }]);
+    const reader = await answering(t, ["cut", duplicate, { status: 200, body: '{"success":true}' }]);
     await assert.rejects(reader.db.put("k", "v"), { code: "DuplicateKey" });
-    const proxy = await answering(t, [{ status: 503, body: "<html>" }], { retryFor: 0 });
-    await assert.rejects(proxy.db.put("k", "v"), OutcomeUnknownError);
+  });
+
+  test("only an answer that is certainly BlockDB's says that nothing was written", async (t) => {
+    for (const status of [400, 403, 404, 409, 413, 429, 503, 520]) {
+      for (const body of ["<html>", '{"success":false,"error":"Some","message":"m"}', problem(418, "Some").body]) {
+        const { db } = await answering(t, [{ status, body }], { retryFor: 0 });
+        await assert.rejects(db.put("k", "v"), OutcomeUnknownError, `${status} ${body}`);
+        await assert.rejects(db.get("k"), { name: "RefusedError", foreign: true });
+      }
+    }
+    const { db } = await answering(t, [{ status: 520, body: "<html>" }, DONE]);
+    assert.equal((await db.put("k", "v")).sequence, 7);
+  });
+
+  test("a connection that ends in the TLS handshake has written nothing", async (t) => {
+    const closing = createServer((socket) => socket.once("data", () => socket.end())).listen(0, "127.0.0.1");
+    await once(closing, "listening");
+    t.after(() => closing.close());
+    const first = `https://127.0.0.1:${(closing.address() as AddressInfo).port}`;
+    await assert.rejects(new BlockDb(first, { retryFor: 0 }).put("k", "v"), { name: "UnreachableError" });
+    const { front } = await answering(t, [DONE]);
+    assert.ok(await new BlockDb([first, front.url]).request("put", { body: {} }));
   });
 
   test("what has never arrived is known not to be written", async (t) => {

@@ -88,7 +88,12 @@ export class Front {
 }
 
 export function problem(status: number, error: string, more = {}, headers = {}): Reply {
-  return { status, body: JSON.stringify({ success: false, error, message: "as the test says", ...more }), headers };
+  const type = `urn:blockdb:problem:${error}`;
+  return {
+    status,
+    body: JSON.stringify({ type, status, success: false, error, message: "as the test says", ...more }),
+    headers,
+  };
 }
 
 export const base64 = (bytes: string | Uint8Array) => Buffer.from(bytes).toString("base64");

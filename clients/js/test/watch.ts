@@ -55,7 +55,7 @@ describe("watch", { timeout: 120_000 }, () => {
 
   test("it drops repeated entries, outlasts passing failures, and ends at a refusal", async (t) => {
     const front = await Front.start(t);
-    const error = (status: number, name: string) => `event: error\ndata: ${problem(status, name, { status }).body}`;
+    const error = (status: number, name: string) => `event: error\ndata: ${problem(status, name).body}`;
     const outcomes: Outcome[] = [
       stream("id: start", event(1, "a"), ": heartbeat", error(429, "RateLimited")),
       problem(503, "NotReady"),

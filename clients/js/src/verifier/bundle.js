@@ -7,7 +7,7 @@ import { must, reading } from "./refused.js";
 import { leafHash, rangeRoot } from "./tree.js";
 
 const PARTS_MAX = 64;
-const PLAIN_COMMIT = '{"outcome":"committed"}';
+export const PLAIN_COMMIT = '{"outcome":"committed"}';
 
 /**
  * What a transaction has written in one ledger.
@@ -18,6 +18,12 @@ const PLAIN_COMMIT = '{"outcome":"committed"}';
  * @property {import("./receipt.js").Entry[]} entries its writes
  * @property {number} first the sequence of the first write
  * @property {string} written the number and the digest of the writes, as a commit names them
+ */
+
+/**
+ * A write that belongs to a cut although its shard has finished it later. `bundle` is the text that proves it.
+ *
+ * @typedef {{table: string, key: Uint8Array, ledgerId: string, sequence: number, bundle: string}} LateEntry
  */
 
 /**
@@ -55,6 +61,25 @@ export function parseBundle(text) {
 }
 
 /**
+ * Checks that the entries of a part stand right before its outcome, in the same batch.
+ *
+ * @param {ReturnType<typeof parseBundle>[number]} part
+ * @param {import("./receipt.js").Proved} outcome
+ */
+export async function checkAdjacent({ receipt, previous, entries: data, path }, outcome) {
+  const entries = data.map(parseEntry);
+  must(
+    entries.every((entry) => entry.joined),
+    "an entry belongs to another batch than the outcome",
+  );
+  const leaves = await Promise.all(data.map(leafHash));
+  const range = [...(previous === null ? [] : [await leafHash(previous)]), ...leaves, await leafHash(receipt.entry)];
+  const root = await rangeRoot(range, receipt.index + 1 - range.length, outcome.header.entries, path);
+  must(equal(root, outcome.header.entriesRoot), "the entries are not in the block");
+  return { entries, leaves };
+}
+
+/**
  * Steps 1 to 3 for one part.
  *
  * @param {ReturnType<typeof parseBundle>[number]} part
@@ -62,16 +87,12 @@ export function parseBundle(text) {
  * @param {number} threshold
  * @returns {Promise<Part>}
  */
-async function checkPart({ receipt, previous, entries: data, path }, signers, threshold) {
+async function checkPart(part, signers, threshold) {
+  const { receipt, previous } = part;
   const outcome = await checkParsed(receipt, signers, threshold);
   must(outcome.table === "_tx" && outcome.value !== null, "an outcome is not an entry of _tx with its value");
   const value = new TextDecoder("utf-8", { ignoreBOM: true }).decode(outcome.value);
-  const entries = data.map(parseEntry);
-  must(
-    entries.every((entry) => entry.joined),
-    "an entry belongs to another batch than the outcome",
-  );
-  if (value === PLAIN_COMMIT && receipt.index > entries.length) {
+  if (value === PLAIN_COMMIT && receipt.index > part.entries.length) {
     must(
       previous !== null && !parseEntry(previous).joined,
       "previous is not the end of another batch, so entries may be missing",
@@ -79,10 +100,7 @@ async function checkPart({ receipt, previous, entries: data, path }, signers, th
   } else {
     must(previous === null, "previous must be null");
   }
-  const leaves = await Promise.all(data.map(leafHash));
-  const range = [...(previous === null ? [] : [await leafHash(previous)]), ...leaves, await leafHash(receipt.entry)];
-  const root = await rangeRoot(range, receipt.index + 1 - range.length, outcome.header.entries, path);
-  must(equal(root, outcome.header.entriesRoot), "the entries are not in the block");
+  const { entries, leaves } = await checkAdjacent(part, outcome);
   const digest = hex(await rangeRoot(leaves, 0, leaves.length, []));
   return {
     outcome,
@@ -131,4 +149,22 @@ export async function checkBundle(text, signers, threshold) {
     "the first outcome is not the commit of exactly these parts and entries",
   );
   return parts;
+}
+
+/**
+ * The writes of a transaction that its shards have finished after a cut. The cut must have its commit.
+ *
+ * @param {Part[]} parts
+ * @param {(ledgerId: string) => number | undefined} heightOf the cut; undefined for a ledger that does not matter
+ * @param {string} bundle
+ * @returns {LateEntry[]}
+ */
+export function lateEntries(parts, heightOf, bundle) {
+  const home = parts[0].outcome.header;
+  must(home.height <= (heightOf(home.ledgerId) ?? -1), "a transaction is not committed within the cut");
+  return parts.flatMap(({ outcome: { header }, entries, first }) =>
+    header.height > (heightOf(header.ledgerId) ?? header.height)
+      ? entries.map(({ table, key }, i) => ({ table, key, ledgerId: header.ledgerId, sequence: first + i, bundle }))
+      : [],
+  );
 }

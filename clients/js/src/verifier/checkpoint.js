@@ -34,6 +34,13 @@ export async function parseKey(text) {
 }
 
 /**
+ * The text of a verifier key.
+ *
+ * @param {Key} key
+ */
+export const keyText = ({ name, id, bytes }) => `${name}+${id}+${btoa(String.fromCharCode(1, ...bytes))}`;
+
+/**
  * An Ed25519 key with any name.
  *
  * @param {string} text
@@ -76,14 +83,30 @@ export async function parseSigners(lists) {
 }
 
 /**
+ * The last valid signature of each key, with its text. The receipts of a list mostly have the same checkpoint.
+ *
+ * @type {WeakMap<Key, {text: string, signature: Uint8Array}>}
+ */
+const lastSigned = new WeakMap();
+
+/**
  * @param {Key} key
  * @param {string} text
  * @param {Uint8Array} signature
  */
 export async function isSigned(key, text, signature) {
+  const last = lastSigned.get(key);
+  if (last?.text === text && equal(last.signature, signature)) {
+    return true;
+  }
   try {
     const imported = await crypto.subtle.importKey("raw", key.bytes.slice(), { name: "Ed25519" }, false, ["verify"]);
-    return await crypto.subtle.verify({ name: "Ed25519" }, imported, signature.slice(), new TextEncoder().encode(text));
+    const copy = signature.slice();
+    const valid = await crypto.subtle.verify({ name: "Ed25519" }, imported, copy, new TextEncoder().encode(text));
+    if (valid) {
+      lastSigned.set(key, { text, signature: copy });
+    }
+    return valid;
   } catch (problem) {
     if (problem instanceof Error && problem.name === "NotSupportedError") {
       throw problem;

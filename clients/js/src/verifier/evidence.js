@@ -5,6 +5,7 @@ import {
   checkGrowth,
   checkSignatures,
   isSigned,
+  keyText,
   ledgerOf,
   parseCheckpoint,
   parseGrowth,
@@ -218,7 +219,7 @@ async function checkSeal(lines, head, signers) {
   const key = signers.flat().find((one) => one.name === head.origin && one.name === name && one.id === id);
   must(key, "none of the keys has signed the seal. In a cluster, give the keys of all members");
   must(await isSigned(key, text, bytes), `the signature of key ${id} is wrong`);
-  return `${name}+${id}+${btoa(String.fromCharCode(1, ...key.bytes))}`;
+  return keyText(key);
 }
 
 /**

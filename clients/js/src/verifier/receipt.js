@@ -184,9 +184,10 @@ export async function checkParsed(receipt, signers, threshold) {
     await leadsTo(header.entriesRoot, await leafHash(receipt.entry), receipt.index, header.entries, receipt.entryPath),
     "the entry is not in the block",
   );
+  const block = await leafHash(receipt.header);
   must(
-    await leadsTo(checkpoint.root, await leafHash(receipt.header), receipt.height, checkpoint.size, receipt.blockPath),
+    await leadsTo(checkpoint.root, block, receipt.height, checkpoint.size, receipt.blockPath),
     "the block is not in the signed ledger",
   );
-  return { ...entry, value, signed, sequence: receipt.sequence, header, checkpoint };
+  return { ...entry, value, signed, sequence: receipt.sequence, header, blockHash: hex(block), checkpoint };
 }

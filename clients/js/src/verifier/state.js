@@ -1,10 +1,11 @@
 // Checks a proof of state with only the public keys, as docs/LEDGER.md specifies. The entry point is checkState.
 
+import { checkBundle, isBundle, lateEntries } from "./bundle.js";
 import { base64, equal, hex, numberAt, utf8 } from "./bytes.js";
 import { ledgerOf } from "./checkpoint.js";
 import { mustHave, StrictJson } from "./json.js";
 import { shardOf } from "./layout.js";
-import { checkParsed, mustBeValueOf, parseEntry, receiptOf } from "./receipt.js";
+import { checkParsed, checkReceipt, mustBeValueOf, parseEntry, receiptOf } from "./receipt.js";
 import { must, reading } from "./refused.js";
 import {
   binaryOf,
@@ -29,6 +30,7 @@ import { leafHash } from "./tree.js";
  * @property {Uint8Array} [end] the key before which a range ends
  * @property {boolean} [histories] with a prefix: all revisions of its keys. Only evidence files answer that
  * @property {number} [at] the state after this many blocks, which is a height plus one. Default: all that the signers confirm
+ * @property {number[]} [cut] instead of `at`: the height of each shard
  * @property {number} [atLeast] refuses a state after fewer blocks
  */
 
@@ -71,6 +73,19 @@ export const isAboutOneKey = ({ kind }) => kind === "key" || kind === "history";
  */
 export const isPresent = ({ deleted, expiresAt }, now = Date.now() * 1000) =>
   !deleted && (!expiresAt || expiresAt > now);
+
+/**
+ * Whether a question is about a key.
+ *
+ * @param {Question} question
+ * @param {{table: string, key: Uint8Array}} entry
+ */
+export function isAbout(question, { table, key }) {
+  const [own, asked] = [binaryOf(key), binaryOf(question.key)];
+  const inList = question.kind === "prefix" ? own.startsWith(asked) : own >= asked;
+  const beforeEnd = question.kind !== "range" || !question.end || own < binaryOf(question.end);
+  return table === question.table && (isAboutOneKey(question) ? own === asked : inList && beforeEnd);
+}
 
 /**
  * The positions that a question is about. Throws a TypeError if no proof can answer it.
@@ -165,8 +180,8 @@ async function checkRevision({ data, value, salt }, [position, entryHash], table
     `an entry is not the one that the root has at sequence ${sequence}`,
   );
   await mustBeValueOf(entry, value, salt);
-  const { key, deleted, author, expiresAt } = entry;
-  return { key: key.slice(), value, deleted, author, expiresAt, height, sequence };
+  const { key, deleted, author, expiresAt, saltLength } = entry;
+  return { key: key.slice(), value, deleted, author, expiresAt, saltLength, height, sequence };
 }
 
 /**
@@ -184,7 +199,8 @@ export async function checkPage({ receipt, next, runs, entries }, question, prev
   const asked = await positionsOf(question);
   const stated = await checkParsed(receipt, signers, threshold);
   const { hash, rootBlocks, shard, shards, confirmed } = confirmedRoot(stated, table);
-  const at = previous?.at ?? question.at ?? confirmed;
+  const at = previous?.at ?? question.at ?? (question.cut ? question.cut[shard] + 1 : confirmed);
+  must(!question.cut || question.cut.length === shards, `it comes from one of ${shards} shards, unlike the cut`);
   must(
     atLeast <= at && at <= confirmed,
     `it is too old: it shows the state after ${Math.min(at, confirmed)} blocks, but ${Math.max(at, atLeast)} are needed`,
@@ -220,7 +236,7 @@ export async function checkPage({ receipt, next, runs, entries }, question, prev
 /**
  * Checks that a proof of state is the whole answer to a question. Returns what its pages prove, or throws Refused.
  *
- * @param {string} text one page on each line
+ * @param {string} text one page on each line, and then the bundles and receipts of late transactions
  * @param {Question} question
  * @param {Key[][]} signers the result of parseSigners. All keys must belong to one database
  * @param {number} threshold how many of the signers must have signed, in each ledger
@@ -230,7 +246,9 @@ export async function checkState(text, question, signers, threshold) {
   const pages = [];
   /** @type {Map<string, ProvedPage>} */
   const lastPages = new Map();
-  for (const line of text.split("\n").filter((one) => one.trim() !== "")) {
+  const lines = text.split("\n").filter((one) => one.trim() !== "");
+  const late = lines.some(isBundle) ? lines.splice(lines.findIndex(isBundle)) : [];
+  for (const line of lines) {
     const page = reading(() => parsePage(line));
     const ledger = ledgerOf(page.receipt.checkpoint.origin);
     const proved = await checkPage(page, question, lastPages.get(ledger), signers, threshold);
@@ -247,5 +265,54 @@ export async function checkState(text, question, signers, threshold) {
     );
     must(isAboutOneKey(question) || ends.length === shards, `the list has pages of ${ends.length} of ${shards} shards`);
   }
+  await addLate(late, question, pages, signers, threshold);
   return pages;
+}
+
+/**
+ * Adds the writes of transactions that are committed within the cut, and finished after it, to the last pages of their ledgers.
+ *
+ * @param {string[]} lines each bundle, and a receipt for each of its late writes that the question is about
+ * @param {Question} question
+ * @param {ProvedPage[]} pages
+ * @param {Key[][]} signers
+ * @param {number} threshold
+ */
+async function addLate(lines, question, pages, signers, threshold) {
+  const lastPages = new Map(pages.map((page) => [page.ledgerId, page]));
+  const added = [];
+  for (let bundle = lines.shift(); bundle !== undefined; bundle = lines.shift()) {
+    const parts = await checkBundle(bundle, signers, threshold);
+    const heights = new Map([...lastPages].map(([ledger, { at }]) => [ledger, at - 1]));
+    const home = parts[0].outcome.header.ledgerId;
+    if (!heights.has(home)) {
+      // Only its keys tell which shard the home is.
+      const write = parts[0].entries.find(({ table }) => !table.startsWith("_"));
+      const height = write && question.cut?.[await shardOf(write.table, write.key, pages[0].shards)];
+      must(height !== undefined, "it has a transaction that another shard has decided: give the question a cut");
+      heights.set(home, height);
+    }
+    for (const late of lateEntries(parts, (ledger) => heights.get(ledger), bundle)) {
+      if (isAbout(question, late)) {
+        must(lines.length > 0, `the receipt of entry ${late.sequence} is missing`);
+        const proved = await checkReceipt(String(lines.shift()), signers, threshold);
+        const { key, value, deleted, author, expiresAt, saltLength, sequence, header } = proved;
+        must(
+          header.ledgerId === late.ledgerId && sequence === late.sequence && equal(key, late.key),
+          `the receipt of entry ${late.sequence} is missing`,
+        );
+        const revision = { key: key.slice(), value, deleted, author, expiresAt, saltLength, height: header.height };
+        added.push({ page: lastPages.get(late.ledgerId), revision: { ...revision, sequence } });
+      }
+    }
+  }
+  for (const { page, revision } of added.sort((one, other) => one.revision.sequence - other.revision.sequence)) {
+    for (const each of pages) {
+      each.revisions = each.revisions.filter(
+        ({ key, sequence }) =>
+          !equal(key, revision.key) || (question.kind === "history" && sequence !== revision.sequence),
+      );
+    }
+    page?.revisions.push(revision);
+  }
 }

@@ -1,0 +1,43 @@
+const SENTENCES = {
+  newest: "That a revision is the newest one is the server's word.",
+  absent: "That the key is absent is the server's word.",
+  complete: "That no row is missing is the server's word.",
+  withheld: "The server withholds a value, and proves no erasure.",
+  time: "The time is unproved: that these blocks end at it is the server's word.",
+  "later-block": "No later block was shown, so the answer is as new as the newest checkpoint that the client knows.",
+  "last-seconds": "With shards, the answer may lack blocks of the last two seconds before its time.",
+  transactions: "Each shard is complete after its own block. That every transaction is whole is the server's word.",
+  conditions: "That the reads and conditions of the write have held is the server's word.",
+};
+
+/** @typedef {keyof typeof SENTENCES} Unproved */
+
+/**
+ * What the answer of one verified call rests on. Give a new one to the call as `verdict`, and the call fills it in. That of a
+ * list covers the rows that the list has given so far. If the call throws, it says nothing.
+ */
+export class Verdict {
+  /**
+   * Those of your keys that have signed the evidence.
+   *
+   * @readonly @type {Set<string>}
+   */
+  keys = new Set();
+  /**
+   * For each ledger id, the last block of the state that was read. A receipt of the present names none.
+   *
+   * @readonly @type {Map<string, number>}
+   */
+  heights = new Map();
+  /** @readonly @type {Set<Unproved>} */
+  unproved = new Set();
+
+  /**
+   * A sentence for each thing that is not proved.
+   *
+   * @returns {string[]}
+   */
+  sentences() {
+    return [...this.unproved].map((word) => SENTENCES[word]);
+  }
+}

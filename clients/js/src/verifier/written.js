@@ -1,0 +1,114 @@
+// Compares the evidence of a write with what its author has sent. The entry point is checkWritten.
+
+import { checkAdjacent, checkBundle, PLAIN_COMMIT, parseBundle } from "./bundle.js";
+import { base64, equal, hex, utf8 } from "./bytes.js";
+import { checkParsed, mustBeValueOf, parseReceipt } from "./receipt.js";
+import { must } from "./refused.js";
+
+/**
+ * One put or delete. `optional`: the delete of a key that the same transaction has put, which may leave no entry.
+ *
+ * @typedef {{table: string, key: Uint8Array, value: Uint8Array | null, ttlSeconds?: number, optional?: boolean}} SentWrite
+ */
+
+/**
+ * @typedef {object} Sent
+ * @property {SentWrite[]} writes of a transaction, the last one of each key
+ * @property {string} id the random id of the request or of the transaction
+ * @property {boolean} isTransaction
+ * @property {number} began by `performance.now`
+ */
+
+/**
+ * @typedef {import("./receipt.js").Key} Key
+ * @typedef {Pick<import("./bundle.js").Part, "outcome" | "entries" | "first">} Part
+ * @typedef {ReturnType<typeof parseWritten>} Written
+ */
+
+/** A lifetime begins by the clock of the member that gets the write, and its block has the time of the leader. */
+const LIFETIME_TOLERANCE = 60_000_000;
+
+/** @param {Record<string, unknown>} fields the object `written` of an answer */
+export function parseWritten({ parts, request, salts }) {
+  must(Array.isArray(salts), "salts is not a list");
+  const bundle = JSON.stringify({ bundle: 1, parts });
+  return {
+    bundle,
+    parts: parseBundle(bundle),
+    request: request === null ? null : parseReceipt(String(JSON.stringify(request))),
+    salts: salts.map((salt) => (salt === null ? null : base64(salt, "a salt"))),
+  };
+}
+
+/**
+ * The parts, and the entry that closes the write: the only one that its author's random id is in.
+ *
+ * @param {Written} written
+ * @param {Key[][]} signers
+ * @param {number} threshold
+ * @returns {Promise<{parts: Part[], closing: Part["outcome"], transactionId?: string}>}
+ */
+async function checkParts({ bundle, parts: [home, ...others], request }, signers, threshold) {
+  const outcome = await checkParsed(home.receipt, signers, threshold);
+  if (outcome.table !== "_tx" || (outcome.value && utf8(outcome.value, "the outcome") === PLAIN_COMMIT)) {
+    must(others.length === 0 && !request && !outcome.joined, "something follows the end of the batch");
+    const { entries } = await checkAdjacent(home, outcome);
+    return { parts: [{ outcome, entries, first: outcome.sequence - entries.length }], closing: outcome };
+  }
+  const parts = await checkBundle(bundle, signers, threshold);
+  const closing = request ? await checkParsed(request, signers, threshold) : outcome;
+  // Equal block hashes put the request into the history that the outcome's checkpoint stands for.
+  must(
+    !request ||
+      (outcome.joined && closing.blockHash === outcome.blockHash && closing.sequence === outcome.sequence + 1),
+    "the request does not follow the commit",
+  );
+  return { parts, closing, transactionId: utf8(outcome.key, "the id of the transaction") };
+}
+
+/** @param {{table: string, key: Uint8Array}} write */
+const nameOf = ({ table, key }) => `${hex(key)} ${table}`;
+
+/**
+ * Checks that every entry of the evidence is one of the sent writes. Returns the place of each write that has an entry.
+ *
+ * @param {Written} written
+ * @param {Sent} sent
+ * @param {Key[][]} signers
+ * @param {number} threshold
+ */
+export async function checkWritten(written, sent, signers, threshold) {
+  const { parts, closing, transactionId } = await checkParts(written, signers, threshold);
+  const [table, key] = sent.isTransaction ? ["_tx", sent.id] : ["_requests", `${closing.author}\0${sent.id}`];
+  must(
+    closing.table === table && equal(closing.key, new TextEncoder().encode(key)),
+    "it is about another request than this one",
+  );
+  const entries = parts.flatMap(({ outcome, entries, first }) =>
+    entries.map((entry, i) => ({ entry, place: { ...outcome, sequence: first + i } })),
+  );
+  must(written.salts.length === entries.length, `it has ${written.salts.length} salts for ${entries.length} entries`);
+  const waiting = new Map(sent.writes.map((write) => [nameOf(write), write]));
+  const tolerance = LIFETIME_TOLERANCE + (performance.now() - sent.began) * 1000;
+  /** @type {Map<SentWrite, Pick<Part["outcome"], "header" | "blockHash" | "sequence">>} */
+  const places = new Map();
+  for (const [i, { entry, place }] of entries.entries()) {
+    const write = waiting.get(nameOf(entry));
+    const which = `entry ${place.sequence}`;
+    must(write && entry.deleted === (write.value === null), `${which} is none of the writes that were sent`);
+    waiting.delete(nameOf(entry));
+    if (write.value) {
+      must(written.salts[i], `the value of ${which} is erased by now, so it cannot be compared`);
+      await mustBeValueOf(entry, write.value, written.salts[i]);
+    }
+    const expected = parts[0].outcome.header.timestamp + (write.ttlSeconds ?? 0) * 1e6;
+    must(
+      write.ttlSeconds
+        ? entry.expiresAt > 0 && Math.abs(entry.expiresAt - expected) <= tolerance
+        : entry.expiresAt === 0,
+      `${which} has another expiry than was sent`,
+    );
+    places.set(write, place);
+  }
+  return { parts, places, transactionId };
+}

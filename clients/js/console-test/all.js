@@ -5,3 +5,4 @@ import "./data.js";
 import "./import.js";
 import "./lies.js";
 import "./people.js";
+import "./trust.js";

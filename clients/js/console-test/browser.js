@@ -26,12 +26,16 @@ after(async () => (await browser).close());
  * A tab in a new profile. The test fails if a script throws, or if the page breaks its policy or calls another host.
  *
  * @param {import("node:test").TestContext} test
- * @param {{url: string}} server
+ * @param {import("./servers.js").Server} server
  * @param {string} [token] counts as a login
+ * @param {{pinned?: boolean}} [options] whether the server's keys are pinned
  */
-export async function tab(test, { url }, token) {
+export async function tab(test, { url, admin }, token, { pinned = true } = {}) {
   const login = { name: "blockdb login /", value: JSON.stringify({ token, name: "somebody", expiresAt: 0 }) };
-  const origins = token ? [{ origin: url, localStorage: [login] }] : [];
+  /** @type {{checkpoints: {vkeys: string[]}[]}} */
+  const { checkpoints } = await admin.request("ledger/checkpoints");
+  const keys = { name: "blockdb trust / keys", value: checkpoints.flatMap(({ vkeys }) => vkeys).join("\n") };
+  const origins = [{ origin: url, localStorage: [...(token ? [login] : []), ...(pinned ? [keys] : [])] }];
   const context = await (await browser).newContext({ baseURL: url, storageState: { cookies: [], origins } });
   context.setDefaultTimeout(60_000);
   /** @type {string[]} */
@@ -127,8 +131,26 @@ export async function saved(page, name) {
   const download = page.waitForEvent("download");
   await press(page, name);
   assert.deepEqual(await page.locator(".toast").allInnerTexts(), []);
-  const path = `${work}/${crypto.randomUUID()}-${(await download).suggestedFilename()}`;
-  await (await download).saveAs(path);
+  return kept(await download);
+}
+
+/**
+ * Saves an evidence file with its proof of completeness, and returns its path.
+ *
+ * @param {Page} page
+ */
+export async function savedEvidence(page) {
+  const warning = page.getByRole("button", { name: "Save with the proof" });
+  const download = page.waitForEvent("download");
+  await press(page, "Save evidence");
+  // Only some proofs show another key.
+  return (await warning.isVisible()) ? saved(page, "Save with the proof") : kept(await download);
+}
+
+/** @param {import("playwright-core").Download} download */
+async function kept(download) {
+  const path = `${work}/${crypto.randomUUID()}-${download.suggestedFilename()}`;
+  await download.saveAs(path);
   return path;
 }
 

@@ -46,7 +46,7 @@ test("the browser finds, sorts and adds up as the server does", async (t) => {
   const values = [
     '{"who":"O\'Neil","sum":0.1,"at":"2026-03-31T23:30:00-01:00","ok":true,"tags":["a","b"],"Line no":[1,9]}',
     '{"who":"Zoë","sum":"0.2","at":"2026-03-31","ok":false,"tags":["b"],"Line no":5}',
-    '{"who":"ann","sum":12345678901234567.89,"at":"2026-03-01T00:00:00","tags":[]}',
+    '{"who":"ann","sum":12345678901234567.89,"at":"2026-03-01 01:00:00+01","tags":[]}',
     '{"who":7,"sum":"12,40","at":"soon","ok":"true"}',
     '{"who":"Zoë","sum":-3e2,"at":"2025-12-31T23:59:59Z","tags":"a"}',
     "no JSON",
@@ -60,6 +60,8 @@ test("the browser finds, sorts and adds up as the server does", async (t) => {
     return [(await keysOf(page)).join(""), ...totals.map((text) => text.trim())].join(" ");
   };
   const expected = {
+    "sort=ok&descending=yes": "k3k0k1k2k4k5",
+    "field=who&test=not&value=x&sort=ok": "k1k0k2k4",
     "field=who&test=is&value=O'Neil": "k0",
     "field=who&test=not&value=Zoë": "k0k2",
     "field=tags&test=not&value=a": "k1",
@@ -68,7 +70,7 @@ test("the browser finds, sorts and adds up as the server does", async (t) => {
     "field=at&test=until&value=2026-03-31&sort=at:time&descending=yes": "k1k2k4",
     "field=ok&test=flag&value=true": "k0",
     'field="Line no"&test=min&value=2&field="Line no"&test=max&value=8': "k1",
-    "sort=sum:number&group=at:year": "k4k0k1k2 2025 1 2026 3 none 2",
+    "sort=sum:number&group=at:year": "k4k0k1k2k3k5 2025 1 2026 3 none 2",
     "field=sum&test=under&value=1&group=who&sum=sum": "k0k1k4 O'Neil 1 0.1 Zoë 2 -299.8",
   };
   for (const [query, found] of Object.entries(expected)) {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { test } from "node:test";
-import { keysOf, logIn, marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
+import { keysOf, logIn, marks, press, savedEvidence, settled, tab, textOf, visit } from "./browser.js";
 import { sharded, single } from "./servers.js";
 
 /**
@@ -19,6 +19,8 @@ async function verdictOf(page, path) {
 }
 
 for (const [name, starting] of Object.entries({ "a single server": single, shards: sharded })) {
+  const complete = starting === sharded ? "shards" : "proved";
+
   test(`an auditor finishes the job on ${name}`, async (t) => {
     const server = await starting;
     const page = await tab(t, server);
@@ -47,8 +49,8 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     assert.deepEqual(await keysOf(page), march);
     const sum = (cents / 100).toLocaleString("en", { minimumFractionDigits: 2 });
     assert.ok((await textOf(page)).includes(`Sum of amount ${sum} Records ${march.length}`));
-    assert.equal(await marks(page), "proved proved");
-    const file = await saved(page, "Save evidence");
+    assert.equal(await marks(page), `${complete} ${complete}`);
+    const file = await savedEvidence(page);
 
     await press(page, "acme/2026-03/P-1042");
     assert.match(
@@ -57,7 +59,7 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     );
     assert.match(await textOf(page), /Legal hold tax-audit-2026/);
     assert.equal(await marks(page, ".mark"), "proved proved proved proved");
-    const ofRecord = await saved(page, "Save evidence");
+    const ofRecord = await savedEvidence(page);
 
     assert.equal(await verdictOf(page, ofRecord), "outcome valid");
     assert.equal(await verdictOf(page, file), "outcome valid");
@@ -107,7 +109,7 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     await visit(page, "table?table=long&descending=yes");
     await press(page, "Show more");
     assert.deepEqual(await keysOf(page), keys.toReversed());
-    assert.equal(await marks(page), "proved");
+    assert.equal(await marks(page), complete);
 
     await page.locator(".records tbody a").first().click();
     await settled(page);
@@ -123,7 +125,7 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     await page.getByText("Deleted from long by root").waitFor();
     await visit(page, `table?table=long&prefix=k1&at=${then}`);
     assert.deepEqual(await keysOf(page), keys.slice(0, 10));
-    assert.equal(await marks(page), "proved");
+    assert.equal(await marks(page), complete);
     await press(page, "Show the present");
     assert.deepEqual(await keysOf(page), keys.slice(1, 10));
     await page.getByLabel("As it was on").fill("2020-01-01");

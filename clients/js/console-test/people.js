@@ -2,7 +2,18 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keysOf, logIn, marks, mustBeAccessible, press, saved, settled, tab, textOf, visit } from "./browser.js";
+import {
+  keysOf,
+  logIn,
+  marks,
+  mustBeAccessible,
+  press,
+  savedEvidence,
+  settled,
+  tab,
+  textOf,
+  visit,
+} from "./browser.js";
 import { sharded, single, tokenOfNew } from "./servers.js";
 
 /** @typedef {import("./browser.js").Page} Page */
@@ -46,12 +57,15 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
   await visit(auditor, "");
   assert.equal(await menuOf(auditor), "Overview Browse Ledger Trust");
   assert.match(await textOf(auditor), /Written to default by root.* 1 member, 3 shards\. Nothing is wrong/);
-  await visit(auditor, "table?table=payments&prefix=acme/2026-03/");
-  assert.equal(await marks(auditor), "proved");
+  await visit(auditor, "table?table=payments&prefix=acme/2026-03/&field=amount&test=min&value=5000");
+  assert.match(await textOf(auditor), /filter.* cannot be applied/);
+  assert.deepEqual(await keysOf(auditor), []);
+  await press(auditor, "Remove the filter: amount is at least 5000");
+  assert.equal(await marks(auditor), "shards");
   await press(auditor, "acme/2026-03/P-1042");
   assert.match(await textOf(auditor), /Ask the administrator for the role reader.* Changed by jonas/);
   assert.equal(await marks(auditor), "proved");
-  await saved(auditor, "Save evidence");
+  await savedEvidence(auditor);
   await visit(auditor, "record?table=invoices&key=acme/2026-06/INV-2183");
   await press(auditor, "Part of a transaction");
   assert.equal(await marks(auditor), "proved");
@@ -78,7 +92,10 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
   assert.deepEqual(await reader.locator("main h2").allInnerTexts(), ["customers"]);
   await press(reader, "customers");
   assert.ok((await keysOf(reader)).includes("private-0017"));
-  assert.equal(await marks(reader), "partly", "a reader cannot prove an erasure");
+  assert.equal(await marks(reader), "shards");
+  await press(reader, "private-0017");
+  assert.match(await textOf(reader), /Erased by user .* Auditors see the reason/);
+  assert.equal(await marks(reader), "proved");
 
   const writer = await tab(t, server, await tokenOfNew(server, { name: "feed", role: "writer" }));
   await visit(writer, "tables");
@@ -92,7 +109,7 @@ test("every page is accessible in light and dark, and fits a phone", async (t) =
   const stranger = await tab(t, server);
   await visit(stranger, "");
   await mustBeAccessible(stranger, "the login");
-  const page = await tab(t, server, server.token);
+  const page = await tab(t, server, server.token, { pinned: false });
   const search = "table?table=payments&prefix=acme/&field=date&test=month&value=2026-03&sum=amount&group=method";
   const steps = [
     [""],
@@ -102,9 +119,10 @@ test("every page is accessible in light and dark, and fits a phone", async (t) =
     ["record?table=payments&key=acme/2026-03/P-1042"],
     ["record?table=payments&key=acme/2026-06/P-1901", "Part of a transaction"],
     ["ledger?to=3"],
-    ["ledger?block=0", "Proved one by one · by the server’s key"],
+    ["ledger?block=0", "Proved one by one · key not pinned"],
     ["import"],
-    ["trust"],
+    ["trust", "Pin the server’s key"],
+    [search],
   ];
   for (const [address, button] of steps) {
     await visit(page, address);

@@ -77,7 +77,7 @@ class DocsTest {
                                 "/check",
                                 "/docs/answer.js",
                                 "/console/parts.css",
-                                "/console/reckoning.js",
+                                "/console/client/find/search.js",
                                 "/console/client/verifier/tree.js",
                                 "/console/lit/lit-html.js")),
                 files.keySet()::toString);

@@ -1,7 +1,8 @@
-// Takes JSON values apart into fields. Numbers keep all their digits.
+// The fields of JSON values, as columns and as differences. The client takes the values apart.
 
-import { parseJson } from "./client/codec.js";
-import { textOf, textOrHex } from "./text.js";
+import { nodesOf } from "./client/find/fields.js";
+import { parseFieldTime } from "./client/find/times.js";
+import { textOrHex } from "./text.js";
 
 /**
  * @typedef {object} Leaf
@@ -13,20 +14,8 @@ import { textOf, textOrHex } from "./text.js";
  * @typedef {{field: string, kind: Kind}} Column
  */
 
-const DATE = /^\d{4}-\d\d-\d\d(?:[Tt ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?([Zz]|[+-]\d\d:\d\d)?)?$/;
-
 /** A text that a CSV import has made of an amount. With a leading zero it is rather a code. */
 const AMOUNT = /^-?(0|[1-9]\d*)(\.\d+)?$/;
-
-class Digits {
-  /** @param {string} text */
-  constructor(text) {
-    this.text = text;
-  }
-}
-
-/** @param {string} name */
-const written = (name) => (/^[\p{L}\p{Nd}_$@/-]+$/u.test(name) ? name : `"${name.replaceAll('"', '""')}"`);
 
 /**
  * The name of a field without the quotes that conditions need.
@@ -35,26 +24,6 @@ const written = (name) => (/^[\p{L}\p{Nd}_$@/-]+$/u.test(name) ? name : `"${name
  */
 export const labelOf = (field) =>
   field === "" ? "Value" : field.replace(/"((?:[^"]|"")+)"/g, (_, name) => name.replaceAll('""', '"'));
-
-/**
- * @param {unknown} json
- * @param {string} field
- * @param {string} place
- * @returns {Leaf[]}
- */
-function leavesAt(json, field, place) {
-  if (json instanceof Digits) {
-    return [{ field, place, type: "number", text: json.text }];
-  }
-  if (typeof json === "string" || typeof json === "boolean") {
-    return [{ field, place, type: typeof json === "string" ? "text" : "boolean", text: String(json) }];
-  }
-  const below = (/** @type {string} */ path, /** @type {string} */ name) => (path && path + ".") + written(name);
-  const leaves = Array.isArray(json)
-    ? json.flatMap((element, i) => leavesAt(element, field, `${place}[${i + 1}]`))
-    : Object.entries(json ?? {}).flatMap(([name, part]) => leavesAt(part, below(field, name), below(place, name)));
-  return leaves.length > 0 ? leaves : [{ field, place, type: "empty", text: JSON.stringify(json) }];
-}
 
 /** @type {WeakMap<Uint8Array, Leaf[]>} */
 const parsed = new WeakMap();
@@ -71,19 +40,16 @@ export function leavesOf(value) {
   }
   let leaves = parsed.get(value);
   if (!leaves) {
-    const text = textOf(value) ?? "";
-    try {
-      leaves = /^\s*[{[]/.test(text)
-        ? leavesAt(
-            parseJson(text, (digits) => new Digits(digits)),
-            "",
-            "",
-          )
-        : undefined;
-    } catch {
-      // It only begins like JSON.
-    }
-    leaves ??= [{ field: "", place: "", type: "raw", text: textOrHex(value) }];
+    const nodes = nodesOf(value);
+    leaves =
+      nodes.length > 0 && new Set(nodes.map(({ place }) => place)).size === nodes.length
+        ? nodes.flatMap(({ type, ...node }) => {
+            const isValue = type === "text" || type === "number" || type === "boolean";
+            return isValue || node.text !== ""
+              ? { ...node, type: isValue ? type : /** @type {const} */ ("empty") }
+              : [];
+          })
+        : [{ field: "", place: "", type: "raw", text: textOrHex(value) }];
     parsed.set(value, leaves);
   }
   return leaves;
@@ -96,16 +62,6 @@ export function leavesOf(value) {
 export const leavesIn = (value, field) => leavesOf(value).filter((leaf) => leaf.field === field);
 
 /**
- * The milliseconds of a date or a time; NaN for other texts. Without a zone it is in UTC.
- *
- * @param {string} text
- */
-export function instantOf(text) {
-  const parts = DATE.exec(text);
-  return parts ? Date.parse(text.replace(" ", "T") + (text.length > 10 && !parts[1] ? "Z" : "")) : Number.NaN;
-}
-
-/**
  * @param {Leaf} leaf
  * @returns {Kind}
  */
@@ -113,7 +69,7 @@ function kindOf({ type, text }) {
   if (type === "number" || (type === "text" && AMOUNT.test(text))) {
     return "number";
   }
-  return type === "boolean" ? type : type === "text" && !Number.isNaN(instantOf(text)) ? "date" : "text";
+  return type === "boolean" ? type : type === "text" && parseFieldTime(text) !== undefined ? "date" : "text";
 }
 
 /**

@@ -1,140 +1,99 @@
-// Loads the history of a record, with what else the ledger has about each change, and starts the checks.
+// Loads the history of a record, with what else the ledger has about each change.
 
-import { keyRoute } from "./client/http.js";
-import { checkHistory, checkList, checkRevision, erasureKey, inTurn, notComplete } from "./proofs.js";
-import { naming, revisionOf, revisionOfEntry } from "./revisions.js";
+import { Verdict } from "./client/index.js";
+import { checkedOf, checkList, completenessOf, notComplete, Pager, withProofs } from "./proofs.js";
 import { unless } from "./server.js";
 
 /**
- * @typedef {import("./marks.js").Check} Check
+ * @typedef {import("./client/index.js").Entry} Entry
  * @typedef {import("./page.js").Page} Page
+ * @typedef {import("./proofs.js").Checked} Checked
+ * @typedef {import("./proofs.js").Source} Source
  * @typedef {import("./revisions.js").Listed} Listed
- * @typedef {import("./revisions.js").Revision} Revision
- * @typedef {{revision: Revision, check: Check}} Checked
+ * @typedef {import("./revisions.js").Table} Table
  * @typedef {{tx_id: string | null, count: number, withheld: boolean, ledger_id: string, entries: Listed[]}} Batch
- * @typedef {Checked & {erasure?: Checked, batch?: Batch}} Change
+ * @typedef {Checked & {batch?: Batch}} Change
  */
 
 const SHOWN_AT_ONCE = 25;
-
-/**
- * The newest revision of a key, unless it is deleted, expired or erased.
- *
- * @param {Page} page
- * @param {{table: string, key: Uint8Array, ledger?: string}} asked
- * @returns {Promise<Checked | undefined>}
- */
-async function current(page, { table, key, ledger }) {
-  const { path, query } = keyRoute("get", table, key, { ledger });
-  /** @type {(Listed & {ledger_id: string}) | undefined} */
-  const got = await unless([404, 410], page.db.request(path, { query, signal: page.signal }));
-  const revision = got && revisionOf(got, { table, key, ledger: ledger ?? got.ledger_id });
-  return revision && { revision, check: checkRevision(page, revision) };
-}
 
 export class History {
   /** @type {Change[]} The oldest first. */
   changes = [];
   more = false;
-  /** @type {Checked | undefined} The present value, while the history does not reach it. */
+  /** @type {Checked | undefined} The newest change, while the history does not reach it. */
   present;
-  /** @type {Check | undefined} */
+  /** @type {import("./marks.js").Check | undefined} */
   check;
   #page;
-  #table;
-  #key;
-  #portions;
+  #source;
+  #verdict = new Verdict();
+  #pager = new Pager([].values());
 
   /**
    * @param {Page} page
-   * @param {import("./revisions.js").Table} table
-   * @param {Uint8Array} key
-   * @param {string} [ledger] whose system table is meant
+   * @param {Source} source
    */
-  constructor(page, table, key, ledger) {
+  constructor(page, source) {
     this.#page = page;
-    this.#table = table;
-    this.#key = key;
-    this.#portions = page.user.reads(table.name) ? this.#read(ledger) : this.#audited(ledger);
-  }
-
-  /** @param {string} [ledger] */
-  async *#read(ledger) {
-    const [{ db, signal }, table, key] = [this.#page, this.#table.name, this.#key];
-    /** @type {string | undefined} */
-    let cursor;
-    do {
-      const { path, query } = keyRoute("history", table, key, { limit: SHOWN_AT_ONCE, ledger, cursor });
-      /** @type {{revisions: Listed[], ledger_id: string, cursor: string | null} | undefined} */
-      const answer = await unless([404], db.request(path, { query, signal }));
-      const first = cursor === undefined;
-      cursor = answer?.cursor ?? undefined;
-      if (first && cursor !== undefined) {
-        const newest = await current(this.#page, { table, key, ledger });
-        const doubt = () =>
-          notComplete(this.#page, "Whether this is the newest value. Show the later changes to see that.");
-        this.present = newest && { ...newest, check: checkList(this.#page, [newest.check], [doubt()]) };
-      }
-      const revisions = answer?.revisions.map((one) => revisionOf(one, { table, key, ledger: answer.ledger_id }));
-      yield { revisions: revisions ?? [], more: cursor !== undefined };
-    } while (cursor !== undefined);
+    this.#source = source;
   }
 
   /**
-   * An auditor who may not read the table gets proofs without values. Only a proved table lists older revisions that way.
-   *
-   * @param {string} [ledgerId]
+   * @param {Page} page
+   * @param {Table} table
+   * @param {Uint8Array} key
+   * @param {string} [ledgerId] whose system table is meant
    */
-  async *#audited(ledgerId) {
-    const [{ signal }, table, key] = [this.#page, this.#table.name, this.#key];
-    const [named, { receipts, states }] = await Promise.all([naming(this.#page), this.#page.trust()]);
-    let revisions = [];
-    for await (const { sequence } of this.#table.proved
-      ? states.history(key, { table, signal })
-      : [{ sequence: undefined }]) {
-      if (revisions.length === SHOWN_AT_ONCE) {
-        yield { revisions, more: true };
-        revisions = [];
+  static open(page, table, key, ledgerId) {
+    return withProofs(page, async (source) => {
+      const history = new History(page, source);
+      const asked = { table: table.name, ledgerId, signal: page.signal };
+      const verdict = source.states && history.#verdict;
+      const newest = () => source.db.receipt(key, { ...asked, verdict });
+      const db = (table.proved && source.states) || source.db;
+      // An auditor who may not read the table gets proofs without values. Only a proved table lists older revisions that way.
+      history.#pager = new Pager(
+        table.proved || page.user.reads(table.name)
+          ? db.history(key, { ...asked, verdict, pageSize: SHOWN_AT_ONCE + 1 })
+          : [await newest()].flatMap((entry) => entry ?? []).values(),
+      );
+      await history.showMore();
+      const entry = history.more && verdict ? await newest() : undefined;
+      if (entry) {
+        const present = await checkedOf(page, source, entry);
+        const doubt = notComplete("Whether this is the newest value. Show the later changes to see that.");
+        history.present = { ...present, check: checkList(page, [present.check], doubt) };
       }
-      const entry = await receipts.receipt(key, { table, sequence, ledgerId, signal });
-      revisions.push(...(entry ? [named(revisionOfEntry(entry, false))] : []));
-    }
-    yield { revisions, more: false };
+      return history;
+    });
   }
 
   /**
-   * @param {Revision} revision
+   * @param {Entry} entry
    * @returns {Promise<Change>}
    */
-  async #changeOf(revision) {
+  async #changeOf(entry) {
     const page = this.#page;
-    const { sequence, ledger, value, deleted } = revision;
+    const query = { sequence: entry.sequence, ledger: entry.ledgerId, limit: 1 };
     // A member of an older release does not know the route, and the history is of use without it.
     /** @type {Batch | undefined} */
-    const batch = await unless(
-      [404],
-      page.db.request("ledger/batch", { query: { sequence, ledger, limit: 1 }, signal: page.signal }),
-    );
-    const erasure =
-      page.user.audits && !value && !deleted
-        ? await current(page, { table: "_erasures", key: erasureKey(sequence), ledger })
-        : undefined;
-    return { revision, check: checkRevision(page, revision), erasure, batch };
+    const batch = await unless([404], page.db.request("ledger/batch", { query, signal: page.signal }));
+    return { ...(await checkedOf(page, this.#source, entry)), batch };
   }
 
   async showMore() {
-    const next = await this.#portions.next();
-    if (next.done) {
-      throw new Error("the history has broken off: load the page again");
-    }
-    const { revisions, more } = next.value;
-    this.changes.push(...(await Promise.all(revisions.map((revision) => inTurn(() => this.#changeOf(revision))))));
-    this.more = more;
-    const all = this.changes.map(({ revision }) => revision);
+    this.changes.push(...(await this.#pager.take(SHOWN_AT_ONCE, (entry) => this.#changeOf(entry))));
+    this.more = this.#pager.more;
+    const all = this.changes.length === 0 ? "No record ever had this key." : "These are all changes of the record.";
+    const whole = completenessOf(this.#source, this.#verdict, {
+      checked: [this.more ? "No change is missing up to the last one on this page." : all],
+      advice: "An administrator can switch on proofs that no change is missing.",
+    });
     this.check = checkList(
       this.#page,
       this.changes.flatMap(({ check, erasure }) => (erasure ? [check, erasure.check] : check)),
-      [checkHistory(this.#page, this.#table, this.#key, all, !more)],
+      this.more && whole.state === "proved" ? { ...whole, label: "Nothing is missing so far" } : whole,
     );
   }
 }

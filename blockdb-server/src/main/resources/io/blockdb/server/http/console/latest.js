@@ -4,7 +4,7 @@ import { repeat } from "./lit/directives/repeat.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { recordAddress } from "./page.js";
 import { stored, time } from "./parts.js";
-import { checkRevision } from "./proofs.js";
+import { proveListed } from "./proofs.js";
 import { byAuthor, naming, revisionOf } from "./revisions.js";
 import { explained } from "./text.js";
 
@@ -19,7 +19,7 @@ const PAUSE = 2000;
 const placeOf = ({ ledger, sequence }) => `${ledger} ${sequence}`;
 
 export class Latest {
-  /** @type {import("./history.js").Checked[] | undefined} */
+  /** @type {import("./proofs.js").Checked[] | undefined} */
   #shown;
   /** @type {Set<string | undefined>} The ledgers that have something new. */
   #changed = new Set();
@@ -101,14 +101,14 @@ export class Latest {
         query: { ledger, limit: SHOWN, encoding: "base64" },
         signal: page.signal,
       });
-      for (const revision of recent.entries.map((entry) => named(revisionOf(entry, { ledger: recent.ledger_id })))) {
+      for (const revision of recent.entries.map((entry) => named(revisionOf(entry, recent.ledger_id)))) {
         all.set(placeOf(revision), revision);
       }
     }
-    this.#shown = [...all.values()]
+    const newest = [...all.values()]
       .sort((one, other) => Number(other.timestamp) - Number(one.timestamp) || other.sequence - one.sequence)
-      .slice(0, SHOWN)
-      .map((revision) => known.get(placeOf(revision)) ?? { revision, check: checkRevision(page, revision) });
+      .slice(0, SHOWN);
+    this.#shown = await Promise.all(newest.map((one) => known.get(placeOf(one)) ?? proveListed(page, one)));
   }
 
   view() {

@@ -3,8 +3,8 @@
 import { html, nothing } from "./lit/lit-html.js";
 import { serversWord } from "./marks.js";
 import { address, recordAddress } from "./page.js";
-import { facts, grid, heading, numberColumn, PROOF_COLUMN, stored, submitted, time } from "./parts.js";
-import { checkList, checkRevision, notComplete } from "./proofs.js";
+import { action, facts, grid, heading, numberColumn, PROOF_COLUMN, stored, submitted, time } from "./parts.js";
+import { checkList, notComplete, proveListed } from "./proofs.js";
 import { authorOf, naming, revisionOf } from "./revisions.js";
 import { counted, digits } from "./text.js";
 
@@ -91,24 +91,23 @@ async function blockView(page, asked, height) {
   });
   const [block, named] = await Promise.all([read, naming(page)]);
   const { ledger_id: ledger, timestamp } = block;
-  /** @type {import("./history.js").Checked[]} */
+  /** @type {import("./proofs.js").Checked[]} */
   const shown = [];
   /** @type {import("./marks.js").Check} */
   let check;
-  const showMore = () => {
-    for (const entry of block.entries.slice(shown.length, shown.length + ENTRIES_SHOWN)) {
-      const revision = named(revisionOf({ ...entry, height, timestamp }, { ledger }));
-      shown.push({ revision, check: checkRevision(page, revision) });
-    }
+  const showMore = async () => {
+    const listed = block.entries
+      .slice(shown.length, shown.length + ENTRIES_SHOWN)
+      .map((entry) => named(revisionOf({ ...entry, height, timestamp }, ledger)));
+    shown.push(...(await Promise.all(listed.map((one) => proveListed(page, one, { block: height })))));
     check = checkList(
       page,
       shown.map((one) => one.check),
-      [notComplete(page, "Whether these are all entries of the block, and its hashes.")],
+      notComplete("Whether these are all entries of the block, and its hashes."),
     );
-    page.redraw();
   };
-  showMore();
-  const row = (/** @type {import("./history.js").Checked} */ { revision, check: own }) => html`<tr>
+  await showMore();
+  const row = (/** @type {import("./proofs.js").Checked} */ { revision, check: own }) => html`<tr>
     <td class="tight">${own.sign()}</td>
     <th scope="row"><a href=${recordAddress(revision)}>${stored(revision.key, 60)}</a></th>
     <td>${stored(revision.table)}</td>
@@ -135,7 +134,7 @@ async function blockView(page, asked, height) {
     <section class="card" aria-labelledby="entries">
       <div class="title"><h2 id="entries">${counted(block.entries.length, "entry", "entries")}</h2>${check.mark()}</div>
       ${grid("Table of the entries", [PROOF_COLUMN, "Key", "Table", "Change", "By", numberColumn("Entry")], shown.map(row))}
-      ${shown.length < block.entries.length ? html`<p><button type="button" @click=${showMore}>Show more</button></p>` : nothing}
+      ${shown.length < block.entries.length ? html`<p>${action(page, "Show more", showMore)}</p>` : nothing}
     </section>`;
 }
 

@@ -1,46 +1,37 @@
-// Loads the records that a query asks for, page by page, and starts their checks.
+// Loads the records that a query asks for, portion by portion, with their marks and totals.
 
-import { startsWith } from "./client/reads.js";
-import { Check, Mismatch, serversWord } from "./marks.js";
-import { checkList, checkRange, checkRevision, notComplete } from "./proofs.js";
-import { split, whereOf } from "./query.js";
-import { Reckoning } from "./reckoning.js";
-import { naming, revisionOf, revisionOfEntry } from "./revisions.js";
-import { digits } from "./text.js";
+import { compare, toBase64 } from "./client/codec.js";
+import { search, Verdict } from "./client/index.js";
+import { Check, serversWord } from "./marks.js";
+import { checkedOf, checkList, completenessOf, Pager, unproved, withProofs } from "./proofs.js";
+import { searchOf, split } from "./query.js";
+import { naming, revisionOfEntry } from "./revisions.js";
+import { counted, digits } from "./text.js";
 
 /**
+ * @typedef {import("./client/index.js").Entry} Entry
+ * @typedef {import("./client/index.js").Gap} Gap
  * @typedef {import("./page.js").Page} Page
+ * @typedef {import("./proofs.js").Source} Source
  * @typedef {import("./query.js").Query} Query
- * @typedef {import("./reckoning.js").Gap} Gap
- * @typedef {import("./reckoning.js").Group} Group
- * @typedef {import("./revisions.js").Revision} Revision
  * @typedef {import("./revisions.js").Table} Table
- * @typedef {{field: string, missing: number | string, unreadable: number | string}} ServedGap
- * @typedef {{entries: import("./revisions.js").Listed[], cursor: string | null, height: number, cut?: string,
- *   gaps?: ServedGap[]}} Answer
- * @typedef {{count: string, values: Record<string, string | boolean | null>}} ServedGroup
- * @typedef {object} Portion some records of a list
- * @property {Revision[]} records
- * @property {boolean} more
- * @property {() => Check} wholeness starts the proof that none is missing among them
- * @property {Gap[]} [gaps]
- * @typedef {(size: number) => AsyncGenerator<Portion>} Source
- * @typedef {{groups: Group[], more: boolean, gaps: Gap[], check: Check}} Totals
+ * @typedef {{name: string | null, count: number, sum: string | null}} Group
+ * @typedef {{groups: Group[], more: boolean, check: Check}} Totals
  */
 
 const SHOWN_AT_ONCE = 25;
 const LOADED_AT_ONCE = 1000;
 
 /** The most that the browser loads to search within a prefix, and to write CSV. */
-const RECKONED_MAX = 10_000;
+const SEARCHED_MAX = 10_000;
 const EXPORTED_MAX = 100_000;
 const BYTES_MAX = 128 << 20;
 
-/** A search may read a whole table. */
-const SEARCH_TIMEOUT = 120_000;
+/** The most receipts that the browser fetches to search a table that is not proved. */
+const RECEIPTS_MAX = 1000;
 
-/** @param {Uint8Array} key */
-const keyAfter = (key) => Uint8Array.of(...key, 0);
+/** A proof of state takes a bound of this many bytes, whichever they are. */
+const BOUND_BYTES_MAX = 100;
 
 /**
  * The first key with a prefix, and the first one behind those. No byte of UTF-8 is 255.
@@ -53,236 +44,72 @@ function boundsOf(prefix) {
   return prefix ? { from, to: from.map((byte, i) => (i === from.length - 1 ? byte + 1 : byte)) } : {};
 }
 
-/** @type {(gaps?: ServedGap[]) => Gap[]} */
-const gapsOf = (gaps = []) =>
-  gaps.map(({ field, missing, unreadable }) => ({
-    field: split(field).field,
-    count: Number(missing) + Number(unreadable),
-  }));
-
 /**
- * The pages of a scan or a search.
- *
- * @param {Page} page
- * @param {"scan" | "find"} route
- * @param {string} table
- * @param {string} at
- * @param {Record<string, string | number | boolean | Uint8Array | undefined>} asked
- */
-async function* answers({ db, signal }, route, table, at, asked) {
-  /** @type {string | null} */
-  let cursor = null;
-  do {
-    const position = cursor === null ? { at: at || undefined } : { cursor };
-    /** @type {Answer} */
-    const answer = await db.request(route, {
-      query: { table, encoding: "base64", authors: true, ...asked, ...position },
-      timeout: SEARCH_TIMEOUT,
-      signal,
-    });
-    cursor = answer.cursor;
-    yield { answer, records: answer.entries.map((entry) => revisionOf(entry, { table })), more: cursor !== null };
-  } while (cursor !== null);
-}
-
-/**
- * The records with a prefix, in the order of their keys. The ranges of the portions join without a gap.
- *
- * @param {Page} page
- * @param {Table} table
- * @param {Pick<Query, "prefix" | "at" | "descending">} query
- * @returns {Source}
- */
-export function scanned(page, table, { prefix, at, descending }) {
-  return async function* (limit) {
-    let rest = boundsOf(prefix);
-    const asked = { prefix: rest.from, reverse: descending, limit };
-    for await (const { answer, records, more } of answers(page, "scan", table.name, at, asked)) {
-      const last = more ? records.at(-1)?.key : undefined;
-      const edge = last && (descending ? last.slice() : keyAfter(last));
-      const range = { ...rest, ...(edge && (descending ? { from: edge } : { to: edge })) };
-      rest = { ...rest, ...(edge && (descending ? { to: edge } : { from: edge })) };
-      const state = { at: answer.cut ?? answer.height, past: at !== "" };
-      const wholeness = () =>
-        records.every(({ key }) => startsWith(key, asked.prefix))
-          ? checkRange(page, table, descending ? records.toReversed() : records, { ...range, ...state })
-          : new Check(page, () => Promise.reject(new Mismatch("the server shows a record that was not asked for")));
-      yield { records, more, wholeness };
-    }
-  };
-}
-
-/**
- * What the server finds in the whole table.
- *
- * @param {Page} page
- * @param {Table} table
- * @param {Query} query
- * @returns {Source}
- */
-function found(page, table, { filters, sort, descending, at }) {
-  const advice = table.proved ? " For that proof, also give the beginning of the keys." : "";
-  const wholeness = () =>
-    notComplete(page, "Whether the server has found all records, and in the right order." + advice);
-  const asked = { where: whereOf(filters), order: sort ? sort + (descending ? ":desc" : "") : undefined };
-  return async function* (limit) {
-    for await (const { answer, records, more } of answers(page, "find", table.name, at, { ...asked, limit })) {
-      yield { records, more, wholeness, gaps: gapsOf(answer.gaps) };
-    }
-  };
-}
-
-/**
- * The keys of a proved table, for an auditor who may not read it. They come from the proof itself.
- *
- * @param {Page} page
- * @param {Table} table
- * @param {Query} query
- * @returns {Source}
- */
-function provedKeys(page, table, { prefix, at }) {
-  const { db, signal } = page;
-  return async function* (size) {
-    /** @type {import("./revisions.js").Tables | undefined} */
-    const then = at ? await db.request("tables", { query: { at }, signal }) : undefined;
-    const state = then && (then.cut ?? then.height);
-    const [named, { states }] = await Promise.all([naming(page), page.trust()]);
-    const checked = [
-      state === undefined ? "No record is missing." : `No record of the state after block ${state} is missing.`,
-    ];
-    const wholeness = () => new Check(page, async () => ({ state: "proved", label: "Nothing is missing", checked }));
-    let records = [];
-    for await (const entry of states.scan({ table: table.name, ...boundsOf(prefix), at: state, signal })) {
-      if (records.length === size) {
-        yield { records, more: true, wholeness };
-        records = [];
-      }
-      records.push(named(revisionOfEntry(entry, false)));
-    }
-    yield { records, more: false, wholeness };
-  };
-}
-
-/**
- * @param {Source} source
+ * @param {AsyncIterable<Entry> | Iterable<Entry>} entries
  * @param {number} most
  * @param {string} advice what to do if there are more
  */
-async function everything(source, most, advice) {
-  const portions = [];
-  let [count, bytes] = [0, 0];
-  for await (const portion of source(LOADED_AT_ONCE)) {
-    portions.push(portion);
-    count += portion.records.length;
-    bytes += portion.records.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
-    if (portion.more && (count >= most || bytes > BYTES_MAX)) {
-      throw new Error(`there are more than ${digits(count)} records, which is too much for a browser. ${advice}`);
+async function everything(entries, most, advice) {
+  const all = [];
+  let bytes = 0;
+  for await (const entry of entries) {
+    if (all.length === most || bytes > BYTES_MAX) {
+      throw new Error(`there are more than ${digits(all.length)} records, which is too much for a browser. ${advice}`);
     }
+    all.push(entry);
+    bytes += entry.key.length + (entry.value?.length ?? 0);
   }
-  return portions;
+  return all;
 }
 
 /**
- * Loads all records with the prefix, and searches them here.
- *
- * @param {Page} page
- * @param {Table} table
- * @param {Query} query
+ * @param {import("./client/index.js").Group[]} groups of one field and one sum at most
+ * @returns {Omit<Totals, "check">}
  */
-async function reckoned(page, table, query) {
-  const advice = "Give a longer beginning of the keys, or none: then the server searches the whole table.";
-  const portions = await everything(scanned(page, table, { ...query, descending: false }), RECKONED_MAX, advice);
-  const reckoning = new Reckoning(
-    portions.flatMap(({ records }) => records),
-    query,
-  );
-  const groups = query.sum || query.group ? reckoning.groups(query.group, query.sum) : undefined;
-  const whole = checkList(
-    page,
-    [],
-    portions.map(({ wholeness }) => wholeness()),
-  );
-  const { sorted } = reckoning;
-  /** @type {Source} */
-  const source = async function* (size) {
-    for (let at = 0; at === 0 || at < sorted.length; at += size) {
-      const gaps = at === 0 ? reckoning.gaps() : [];
-      yield { records: sorted.slice(at, at + size), more: at + size < sorted.length, wholeness: () => whole, gaps };
-    }
-  };
-  const added = () =>
-    table.proved
-      ? new Check(page, async () => {
-          const verdict = await whole.done;
-          const checked = [...(verdict.checked ?? []), "The browser itself has added up these records."];
-          return verdict.state === "proved" ? { ...verdict, label: "Proved", checked } : verdict;
-        })
-      : serversWord(
-          page,
-          "The browser has added up the records that the server has sent. This table cannot prove that they are all.",
-        );
-  /** @type {Totals | undefined} */
-  const totals = groups && {
-    groups: groups.slice(0, LOADED_AT_ONCE),
-    more: groups.length > LOADED_AT_ONCE,
-    gaps: [],
-    check: added(),
-  };
-  return { source, totals, count: sorted.length };
-}
-
-/**
- * @param {Page} page
- * @param {Table} table
- * @param {Query} query
- * @returns {Promise<Totals>}
- */
-async function servedTotals(page, table, { filters, sum, group, at }) {
-  const summed = sum ? sum + ":number" : undefined;
-  const asked = { where: whereOf(filters), sum: summed, group_by: group || undefined, at: at || undefined };
-  /** @type {{groups: ServedGroup[], cursor: string | null, gaps: ServedGap[]}} */
-  const answer = await page.db.request("find", {
-    query: { table: table.name, limit: LOADED_AT_ONCE, ...asked },
-    number: String,
-    timeout: SEARCH_TIMEOUT,
-    signal: page.signal,
+function totalsOf(groups) {
+  const shown = groups.slice(0, LOADED_AT_ONCE).map(({ count, values }) => {
+    const [sum, name] = [true, false].map((isSum) => {
+      const [, value] = Object.entries(values).find(([column]) => column.startsWith("sum(") === isSum) ?? [];
+      return value?.toString() ?? null;
+    });
+    return { name, count, sum };
   });
-  const groups = answer.groups.map(({ count, values }) => {
-    const text = (/** @type {string} */ name) =>
-      Object.hasOwn(values, name) ? (values[name]?.toString() ?? null) : null;
-    return { name: text(group), count: Number(count), sum: text(`sum(${summed})`) };
-  });
-  const advice = table.proved ? " Give the beginning of the keys, and this browser adds up proved records itself." : "";
-  const check = serversWord(page, "No proof covers what the server has added up." + advice);
-  return { groups, more: answer.cursor !== null, gaps: gapsOf(answer.gaps), check };
+  return { groups: shown, more: groups.length > shown.length };
 }
 
 /** The records on the screen. */
 export class Listing {
-  /** @type {{record: Revision, check: Check}[]} */
+  /** @type {import("./proofs.js").Checked[]} */
   rows = [];
   more = false;
   /** @type {Check | undefined} */
   check;
+  /** @type {Totals | undefined} */
+  totals;
+  /** @type {number | undefined} That of all records, if it is known. */
+  count;
   /** @type {Map<string, number>} For some fields, at least how many records have no usable value. */
   gaps = new Map();
-  /** @type {Set<Check>} */
-  #wholeness = new Set();
   #page;
   #source;
-  #portions;
+  #table;
+  #query;
+  #search;
+  #verdict = new Verdict();
+  #pager = new Pager([].values());
 
   /**
    * @param {Page} page
-   * @param {{source: Source, totals?: Totals, count?: number}} opened `count` is that of all records, if it is known
+   * @param {Source} source
+   * @param {Table} table
+   * @param {Query} query
    */
-  constructor(page, { source, totals, count }) {
+  constructor(page, source, table, query) {
     this.#page = page;
     this.#source = source;
-    this.#portions = source(SHOWN_AT_ONCE);
-    this.totals = totals;
-    this.count = count;
-    this.#note(totals?.gaps);
+    this.#table = table;
+    this.#query = query;
+    this.#search = searchOf(query);
   }
 
   /**
@@ -291,48 +118,197 @@ export class Listing {
    * @param {Query} query
    */
   static async open(page, table, query) {
-    const searches = query.filters.length > 0 || query.sort !== "";
-    const sums = query.sum !== "" || query.group !== "";
-    let listing;
-    if (!page.user.reads(table.name)) {
-      listing = new Listing(page, { source: provedKeys(page, table, query) });
-    } else if (query.prefix && (searches || sums)) {
-      listing = new Listing(page, await reckoned(page, table, query));
-    } else {
-      const totals = sums ? await servedTotals(page, table, query) : undefined;
-      listing = new Listing(page, { source: (searches ? found : scanned)(page, table, query), totals });
+    if (!page.user.reads(table.name) && (query.descending || Object.values(searchOf(query)).some(Boolean))) {
+      throw new Error(
+        "a filter, an order or a sum cannot be applied, because your role does not include values: remove it",
+      );
     }
-    await listing.showMore();
-    return listing;
-  }
-
-  /** @param {Gap[]} [gaps] */
-  #note(gaps = []) {
-    for (const { field, count } of gaps) {
-      this.gaps.set(field, Math.max(count, this.gaps.get(field) ?? 0));
-    }
+    return withProofs(page, async (source) => {
+      const listing = new Listing(page, source, table, query);
+      listing.#pager = new Pager(await listing.#entries(SHOWN_AT_ONCE + 1));
+      await Promise.all([listing.showMore(), listing.#addUpOnServer()]);
+      return listing;
+    });
   }
 
   async showMore() {
-    const next = await this.#portions.next();
-    if (next.done) {
-      throw new Error("the list has broken off: load the page again");
-    }
-    const { records, more, wholeness, gaps } = next.value;
-    this.#wholeness.add(wholeness());
-    this.rows.push(...records.map((record) => ({ record, check: checkRevision(this.#page, record) })));
-    this.more = more;
-    this.#note(gaps);
+    const page = this.#page;
+    this.rows.push(...(await this.#pager.take(SHOWN_AT_ONCE, (entry) => checkedOf(page, this.#source, entry))));
+    this.more = this.#pager.more;
     this.check = checkList(
-      this.#page,
+      page,
       this.rows.map(({ check }) => check),
-      [...this.#wholeness],
+      this.#completeness(),
     );
   }
 
-  /** All records of the list, also those that are not on the screen. */
+  /** All records of the list, also those that are not on the screen. They are the server's word. */
   async all() {
-    const portions = await everything(this.#source, EXPORTED_MAX, "Narrow the search, or use blockdb-cli export.");
-    return portions.flatMap(({ records }) => records);
+    const plain = new Listing(this.#page, unproved(""), this.#table, this.#query);
+    const advice = "Narrow the search, or use blockdb-cli export.";
+    const readable = this.#page.user.reads(this.#table.name);
+    const entries = await (readable ? plain : this).#entries(LOADED_AT_ONCE);
+    const named = await naming(this.#page);
+    return (await everything(entries, EXPORTED_MAX, advice)).map((entry) => named(revisionOfEntry(entry, readable)));
+  }
+
+  #completeness() {
+    const advice = !this.#table.proved
+      ? "An administrator can switch on proofs of completeness for this table."
+      : this.#query.prefix
+        ? ""
+        : "For a proof of completeness, also give the beginning of the keys.";
+    const checked =
+      this.count === undefined
+        ? ["As far as the list goes, no record is missing, and each has its newest value."]
+        : [
+            "No record with this beginning of the key is missing, and each has its newest value.",
+            "The browser itself has applied the filters and the order.",
+          ];
+    return completenessOf(this.#source, this.#verdict, { checked, advice });
+  }
+
+  /**
+   * The options of a call of the client.
+   *
+   * @param {number} pageSize
+   */
+  #asked(pageSize) {
+    const [table, at, { signal }] = [this.#table.name, this.#query.at || undefined, this.#page];
+    const checked = this.#source.problem === undefined ? { verdict: this.#verdict } : { authors: true };
+    return { table, at, pageSize, signal, ...checked };
+  }
+
+  /** The client that proves that nothing is missing, if it can for this list. */
+  #states() {
+    const fits = new TextEncoder().encode(this.#query.prefix).length <= 2 * BOUND_BYTES_MAX;
+    return this.#table.proved && fits ? this.#source.states : undefined;
+  }
+
+  /** @param {Gap[]} gaps */
+  #noteGaps = (gaps) => {
+    for (const { field: name, missing, unreadable } of gaps) {
+      const { field } = split(name);
+      this.gaps.set(field, Math.max(missing + unreadable, this.gaps.get(field) ?? 0));
+    }
+  };
+
+  /**
+   * The records of the list, in its order.
+   *
+   * @param {number} pageSize
+   */
+  async #entries(pageSize) {
+    const { prefix, descending } = this.#query;
+    const { where, order, groupBy, sum } = this.#search;
+    if (prefix && (where || order || groupBy || sum)) {
+      return (await this.#searchHere()).values();
+    }
+    if (where || order) {
+      return this.#searchOnServer(pageSize);
+    }
+    const states = this.#states();
+    return states && descending
+      ? this.#provedBackwards(states, pageSize)
+      : (states ?? this.#source.db).scan({ ...this.#asked(pageSize), ...boundsOf(prefix), reverse: descending });
+  }
+
+  /**
+   * A proof of state goes forwards. So the server says where each portion begins, and the portions join without a gap.
+   *
+   * @param {import("./client/index.js").BlockDb} states
+   * @param {number} pageSize
+   */
+  async *#provedBackwards(states, pageSize) {
+    let { table, at, signal } = this.#asked(pageSize);
+    const { from, to: end } = boundsOf(this.#query.prefix);
+    for (let to = end, more = true; more; ) {
+      const hints = new Pager(
+        this.#page.db.scan({ table, at, from, to, reverse: true, pageSize: pageSize + 1, signal }),
+      );
+      const edge = (await hints.take(pageSize, async ({ key }) => key.slice(0, BOUND_BYTES_MAX))).at(-1);
+      more = hints.more && !!edge && (!from || compare(from, edge) < 0) && (!to || compare(edge, to) < 0);
+      const portion = states.scan({ ...this.#asked(LOADED_AT_ONCE), at, from: more ? edge : from, to });
+      const entries = await everything(portion, SEARCHED_MAX, "List them forwards.");
+      yield* entries.sort((one, other) => compare(other.key, one.key));
+      // All portions show the state of the first one.
+      [to, at] = [edge, [...this.#verdict.heights.values()].join(".")];
+    }
+  }
+
+  /**
+   * What the server finds in the whole table. It leaves out what it cannot sort, so those records follow.
+   *
+   * @param {number} pageSize
+   */
+  async *#searchOnServer(pageSize) {
+    const { db } = this.#source;
+    const { where, order } = this.#search;
+    const asked = { ...this.#asked(pageSize), onGaps: this.#noteGaps };
+    const seen = new Set();
+    for await (const entry of db.find({ ...asked, where, order })) {
+      seen.add(toBase64(entry.key));
+      yield entry;
+    }
+    for await (const entry of !order ? [] : where ? db.find({ ...asked, where }) : db.scan(asked)) {
+      if (!seen.has(toBase64(entry.key))) {
+        yield entry;
+      }
+    }
+  }
+
+  /** Loads all records with the prefix, and lets the client search them. */
+  async #searchHere() {
+    const { prefix, descending } = this.#query;
+    const advice = "Give a longer beginning of the keys, or none: then the server searches the whole table.";
+    const load = (/** @type {import("./client/index.js").BlockDb} */ db) =>
+      everything(db.scan({ ...this.#asked(LOADED_AT_ONCE), ...boundsOf(prefix) }), SEARCHED_MAX, advice);
+    if (!this.#states() && this.#source.problem === undefined && (await this.#hasMoreThan(RECEIPTS_MAX))) {
+      const most = counted(RECEIPTS_MAX, "record");
+      this.#source = unproved(`This table is not proved, so the browser checks a search of at most ${most}.`);
+    }
+    const { entries, groups, gaps } = await search(await load(this.#states() ?? this.#source.db), this.#search);
+    this.#noteGaps(gaps);
+    this.count = entries.length;
+    if (this.#search.sum || this.#search.groupBy) {
+      const whole = this.#completeness();
+      const checked = [...(whole.checked ?? []), "The browser itself has added up records that it has proved."];
+      /** @type {Record<string, string>} */
+      const labels = { proved: "Proved", shards: "Proved in each shard" };
+      const label = labels[whole.state] ?? (whole.checked ? whole.label : "Records may be missing");
+      const check = new Check(this.#page, async () => (whole.problem ? whole : { ...whole, label, checked }));
+      this.totals = { ...totalsOf(groups), check };
+    }
+    return descending && !this.#search.order ? entries.toReversed() : entries;
+  }
+
+  /** @param {number} count of records with the prefix, at most one page */
+  async #hasMoreThan(count) {
+    const { table, at, signal } = this.#asked(count);
+    const query = { table, at, prefix: this.#query.prefix, limit: count, keys_only: true };
+    return (
+      /** @type {{cursor: string | null}} */ (await this.#page.db.request("scan", { query, signal })).cursor !== null
+    );
+  }
+
+  /** Without a prefix, the server adds up the whole table. */
+  async #addUpOnServer() {
+    const { where, groupBy, sum } = this.#search;
+    if (this.#query.prefix || !(groupBy || sum)) {
+      return;
+    }
+    const { table, at, pageSize, signal } = this.#asked(LOADED_AT_ONCE);
+    const asked = { table, at, pageSize, signal, where, groupBy, sum, verify: false, onGaps: this.#noteGaps };
+    const groups = [];
+    for await (const group of this.#source.db.groups(asked)) {
+      if (groups.push(group) > LOADED_AT_ONCE) {
+        break;
+      }
+    }
+    const advice = this.#table.proved
+      ? " Give the beginning of the keys, and this browser adds up proved records itself."
+      : "";
+    const check = serversWord(this.#page, "No proof covers what the server has added up." + advice);
+    this.totals = { ...totalsOf(groups), check };
   }
 }

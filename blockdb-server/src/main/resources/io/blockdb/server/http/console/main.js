@@ -1,9 +1,10 @@
 // The frame around all pages. The part of the address after # says what to show, such as #/table?table=payments.
 
-import { RefusedError } from "./client/index.js";
+import { RefusedError, UnprovedError } from "./client/index.js";
 import { keyed } from "./lit/directives/keyed.js";
 import { html, nothing, render } from "./lit/lit-html.js";
 import { loginView } from "./login.js";
+import { Mismatch, unpinnedNotice } from "./marks.js";
 import { address } from "./page.js";
 import { heading, icon, notice } from "./parts.js";
 import { refusalView } from "./refusal.js";
@@ -17,19 +18,23 @@ import { contradiction, isPinned, openTrust } from "./trust.js";
  * @typedef {object} Route
  * @property {() => Promise<{open: import("./page.js").Open}>} load
  * @property {string} section the name in the menu, which leads to the first route with it
+ * @property {boolean} [unmarked] whether it has no marks
  * @property {(user: User) => boolean} [allowed] default: everybody
  */
 
 /** @type {[string, Route][]} */
 const ROUTES = [
   ["", { section: "Overview", load: () => import("./overview.js") }],
-  ["tables", { section: "Browse", load: () => import("./tables.js"), allowed: (user) => user.sees() }],
+  ["tables", { section: "Browse", load: () => import("./tables.js"), unmarked: true, allowed: (user) => user.sees() }],
   ["table", { section: "Browse", load: () => import("./table.js"), allowed: (user) => user.sees() }],
   ["record", { section: "Browse", load: () => import("./record.js"), allowed: (user) => user.sees() }],
   ["transaction", { section: "Browse", load: () => import("./transaction.js"), allowed: (user) => user.sees() }],
   ["ledger", { section: "Ledger", load: () => import("./ledger.js"), allowed: (user) => user.audits }],
-  ["import", { section: "Import", load: () => import("./import.js"), allowed: (user) => user.writes() }],
-  ["trust", { section: "Trust", load: () => import("./pinning.js") }],
+  [
+    "import",
+    { section: "Import", load: () => import("./import.js"), unmarked: true, allowed: (user) => user.writes() },
+  ],
+  ["trust", { section: "Trust", load: () => import("./pinning.js"), unmarked: true }],
 ];
 
 /** @param {string} path */
@@ -155,6 +160,7 @@ function pageOf(user, params, signal) {
     user,
     redraw,
     reload: visit,
+    closeDialog,
     trust: () => (trust ??= openTrust(db, signal)),
     isBusy: (name) => busy.has(name),
     async act(name, work) {
@@ -192,9 +198,10 @@ const isLoggedOut = (error) => error instanceof RefusedError && error.status ===
  *
  * @param {string} title
  * @param {string} text
+ * @param {"warn" | "bad"} [tone]
  */
-function messageView(title, text) {
-  return () => html`${heading(title)} ${notice("warn", text)}
+function messageView(title, text, tone = "warn") {
+  return () => html`${heading(title)} ${notice(tone, text)}
     <p class="row">
       <button type="button" @click=${visit}>Try again</button><a class="button" href=${address("")}>Go to the overview</a>
     </p>`;
@@ -236,7 +243,12 @@ async function viewOf(user, path, params, signal) {
   }
   const page = pageOf(user, params, signal);
   const refused = path !== "trust" && isPinned() ? await contradiction(page.trust(), signal) : undefined;
-  return refused ? refusalView(refused) : (await route.load()).open(page);
+  if (refused) {
+    return refusalView(refused);
+  }
+  const unpinned = route.unmarked || isPinned() ? undefined : page.trust().catch(() => undefined);
+  const [view, trust] = [await (await route.load()).open(page), await unpinned];
+  return () => html`${trust ? unpinnedNotice(page, trust) : nothing}${view()}`;
 }
 
 /** Shows what the address says. The previous page stays until this one is loaded. */
@@ -256,7 +268,11 @@ async function visit() {
     user = await whoAmI(signal);
     view = await viewOf(user, path, params, signal);
   } catch (error) {
-    view = isLoggedOut(error) ? loginView(redraw, visit) : messageView("This page cannot be shown", explained(error));
+    view = isLoggedOut(error)
+      ? loginView(redraw, visit)
+      : error instanceof UnprovedError || error instanceof Mismatch
+        ? messageView("The proof does not match", `${explained(error)} Tell the owner of the database.`, "bad")
+        : messageView("This page cannot be shown", explained(error));
   }
   if (signal.aborted) {
     return;

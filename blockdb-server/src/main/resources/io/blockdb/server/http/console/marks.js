@@ -1,16 +1,16 @@
 // The mark beside a record or a list. It says what this browser has checked, and with whose key.
 
 import { UnprovedError } from "./client/index.js";
-import { saveEvidence } from "./evidence.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";
 import { action, icon, notice, saveButton } from "./parts.js";
 import { explained } from "./text.js";
+import { pin } from "./trust.js";
 
 /**
  * @typedef {import("./page.js").Page} Page
  * @typedef {keyof typeof LOOKS} State
- * @typedef {object} Verdict
+ * @typedef {object} Finding
  * @property {State} state
  * @property {string} label a few words
  * @property {string[]} [checked] what the browser has checked
@@ -19,39 +19,39 @@ import { explained } from "./text.js";
  * @property {{name: string, text: string}} [proof] a file that anybody can check
  */
 
-/** From best to worst. Only `proved` is green. */
+/** From best to worst. Only `proved` is green, and only with a pinned key. */
 const LOOKS = /** @type {const} */ ({
   proved: ["good", "check"],
+  shards: ["info", "check"],
   partly: ["info", "dash"],
   unchecked: ["info", "dash"],
-  outdated: ["warn", "alert"],
   checking: ["info", "dots"],
   failed: ["bad", "cross"],
 });
 
-/** A valid proof says something else than the screen. */
+/** The server lists something that it does not prove. */
 export class Mismatch extends Error {}
 
 /**
- * @template {Verdict} V
- * @param {V[]} verdicts at least one
+ * @template {Finding} V
+ * @param {V[]} findings at least one
  */
-export function worstOf(verdicts) {
+export function worstOf(findings) {
   const order = Object.keys(LOOKS);
-  return verdicts.reduce((worst, one) => (order.indexOf(one.state) > order.indexOf(worst.state) ? one : worst));
+  return findings.reduce((worst, one) => (order.indexOf(one.state) > order.indexOf(worst.state) ? one : worst));
 }
 
 /** A check that runs in the background, and redraws the page when it ends. */
 export class Check {
-  /** @type {Verdict} */
-  verdict = { state: "checking", label: "Checking…" };
+  /** @type {Finding} */
+  finding = { state: "checking", label: "Checking…" };
   /** @type {import("./trust.js").Trust | undefined} */
   #trust;
   #page;
 
   /**
    * @param {Page} page
-   * @param {(trust: import("./trust.js").Trust) => Promise<Verdict>} prove
+   * @param {(trust: import("./trust.js").Trust) => Promise<Finding>} prove
    */
   constructor(page, prove) {
     this.#page = page;
@@ -63,22 +63,37 @@ export class Check {
         return prove(trust);
       })
       .catch(
-        /** @returns {Verdict} */ (error) =>
+        /** @returns {Finding} */ (error) =>
           error instanceof UnprovedError || error instanceof Mismatch
             ? { state: "failed", label: "The proof does not match", problem: explained(error) }
             : { state: "unchecked", label: "Could not be checked", problem: explained(error) },
       )
-      .then((verdict) => {
-        this.verdict = verdict;
+      .then((finding) => {
+        this.finding = finding;
         page.redraw();
-        return verdict;
+        return finding;
       });
+  }
+
+  /** The state that the mark shows. With the server's own key, the best one is "unpinned". */
+  get state() {
+    return this.finding.state === "proved" && this.#isUnpinned() ? "unpinned" : this.finding.state;
+  }
+
+  /** Whether the mark claims something, and only by a key that the server has given. */
+  #isUnpinned() {
+    return !this.#trust?.pinned && ["proved", "shards", "partly"].includes(this.finding.state);
+  }
+
+  /** @returns {readonly [string, import("./parts.js").Icon]} */
+  #look() {
+    return this.#isUnpinned() ? ["info unpinned", "key"] : LOOKS[this.finding.state];
   }
 
   /** The mark with its words. */
   mark() {
-    const [tone, sign] = LOOKS[this.verdict.state];
-    return html`<button type="button" class="mark ${tone}" data-state=${this.verdict.state} aria-haspopup="dialog"
+    const [tone, sign] = this.#look();
+    return html`<button type="button" class="mark ${tone}" data-state=${this.state} aria-haspopup="dialog"
       @click=${() => this.#explain()}>
       <span class="disc">${icon(sign)}</span>${this.#label()}
     </button>`;
@@ -86,17 +101,19 @@ export class Check {
 
   /** The mark of one row. */
   sign() {
-    const [tone, sign] = LOOKS[this.verdict.state];
-    return html`<button type="button" class="mark alone ${tone}" data-state=${this.verdict.state} aria-haspopup="dialog"
+    const [tone, sign] = this.#look();
+    return html`<button type="button" class="mark alone ${tone}" data-state=${this.state} aria-haspopup="dialog"
       aria-label=${this.#label()} title=${this.#label()} @click=${() => this.#explain()}>
       <span class="disc">${icon(sign)}</span>
     </button>`;
   }
 
   #label() {
-    const { state, label } = this.verdict;
-    const whose = this.#trust?.pinned ? "your pinned key" : "the server’s key";
-    return state === "proved" || state === "partly" ? `${label} · by ${whose}` : label;
+    const { state, label } = this.finding;
+    if (this.#isUnpinned()) {
+      return `${label} · key not pinned`;
+    }
+    return ["proved", "shards", "partly"].includes(state) ? `${label} · by your pinned key` : label;
   }
 
   async #explain() {
@@ -116,8 +133,8 @@ export class Check {
       label,
       html`${problem ? notice(state === "failed" ? "bad" : "warn", problem) : nothing}
         ${state === "failed" ? html`<p>Do not rely on what this page shows. Tell the owner of the database.</p>` : nothing}
-        ${section("This browser has checked", checked, "good", "check")} ${section("Not checked", open, "info", "dash")}
-        ${trust && (checked.length > 0 || state === "failed") ? whoseKey(trust) : nothing}
+        ${section("This browser has checked", checked, trust?.pinned ? "good" : "info", "check")} ${section("Not checked", open, "info", "dash")}
+        ${trust && (checked.length > 0 || state === "failed") ? whoseKey(this.#page, trust) : nothing}
         ${
           proof && trust
             ? html`<p class="row">
@@ -131,20 +148,49 @@ export class Check {
 }
 
 /** @param {string[]} fingerprints */
-export function fingerprintList(fingerprints) {
-  const list = html`<ul class="fingerprints">${fingerprints.map((one) => html`<li><code>${one}</code></li>`)}</ul>`;
-  return fingerprints.length > 3
-    ? html`<details><summary>${fingerprints.length} keys</summary>${list}</details>`
-    : list;
+export const fingerprintList = (fingerprints) =>
+  html`<ul class="fingerprints">${fingerprints.map((one) => html`<li><code>${one}</code></li>`)}</ul>`;
+
+/**
+ * The button that pins the keys whose fingerprints stand beside it.
+ *
+ * @param {Page} page
+ * @param {import("./trust.js").Trust} trust
+ */
+const pinButton = (page, { keys, fingerprints }) =>
+  action(page, fingerprints.length > 1 ? "Pin these keys" : "Pin this key", () => pin(keys, "").then(page.reload));
+
+/**
+ * Stands above a page whose marks use the server's key.
+ *
+ * @param {Page} page
+ * @param {import("./trust.js").Trust} trust
+ */
+export function unpinnedNotice(page, trust) {
+  return html`<section class="unpinned-key" aria-label="Key">
+    <div>
+      <p>
+        No key is pinned, so no mark is green. The marks use what this server gives: compare it with the owner’s, or
+        <a href=${address("trust")}>pin the owner’s key</a>.
+      </p>
+      ${fingerprintList(trust.fingerprints)}
+    </div>
+    ${pinButton(page, trust)}
+  </section>`;
 }
 
-/** @param {import("./trust.js").Trust} trust */
-function whoseKey({ fingerprints, pinned }) {
-  const whose = pinned
+/**
+ * @param {Page} page
+ * @param {import("./trust.js").Trust} trust
+ */
+function whoseKey(page, trust) {
+  const whose = trust.pinned
     ? html`With the key that you have <a href=${address("trust")}>pinned</a>.`
-    : html`With the key that this server has given. A dishonest server could give another one.
-        <a href=${address("trust")}>Pin the owner’s key</a> to rule that out.`;
-  return html`<section><h3>With whose key</h3><p>${whose}</p>${fingerprintList(fingerprints)}</section>`;
+    : html`With the key that this server has given. A dishonest server could give another one, so compare it with the owner’s.`;
+  return html`<section>
+    <h3>With whose key</h3><p>${whose}</p>${fingerprintList(trust.fingerprints)}
+    ${trust.pinned ? nothing : html`<p>${pinButton(page, trust)}</p>`}
+  </section>`;
 }
 
 /**
@@ -155,17 +201,4 @@ function whoseKey({ fingerprints, pinned }) {
  */
 export function serversWord(page, why) {
   return new Check(page, async () => ({ state: "unchecked", label: "The server’s word", open: [why] }));
-}
-
-/**
- * The button that saves an evidence file. BlockDB's own tables have none.
- *
- * @param {Page} page
- * @param {{table: string, key?: Uint8Array, prefix?: string}} selection
- */
-export function evidenceButton(page, selection) {
-  const save = async () => saveEvidence((await page.trust()).receipts, selection);
-  return selection.table.startsWith("_")
-    ? undefined
-    : action(page, "Save evidence", save, { sign: "save", primary: true });
 }

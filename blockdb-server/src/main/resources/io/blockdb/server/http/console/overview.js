@@ -1,6 +1,7 @@
 // The first page: whether the history is intact, what was written lately, and what is wrong.
 
 import { Chart } from "./chart.js";
+import { parseTime } from "./client/find/times.js";
 import { Latest } from "./latest.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { Check } from "./marks.js";
@@ -27,10 +28,10 @@ const isDamaged = ({ integrity }) => integrity.includes("DAMAGE");
 
 /**
  * @param {Health} health
- * @param {import("./marks.js").Verdict} signed
+ * @param {Check} signed
  * @returns {[string, import("./parts.js").Icon, string, string]} tone, sign, title and text
  */
-function summaryOf(health, { state, problem }) {
+function summaryOf(health, { state, finding: { problem } }) {
   if (state === "failed") {
     return ["bad", "cross", "The server cannot prove its history", String(problem)];
   }
@@ -49,6 +50,11 @@ function summaryOf(health, { state, problem }) {
       "An anchor knows another history",
       "The history may have been rewritten. Tell the owner of the database.",
     ];
+  }
+  if (state === "unpinned") {
+    const verified = health.integrity_verified ? " The server has found no damage in any block." : "";
+    const text = "This browser has checked its signature, but only with the key that the server gives." + verified;
+    return ["info", "key", "The history is signed, by a key that is not pinned", text];
   }
   if (state !== "proved") {
     return [
@@ -117,9 +123,9 @@ export async function open(page) {
   });
 
   /** @type {string[]} What could not be loaded, and what a verification has found. */
-  const troubles = [];
+  const problems = [];
   const inBackground = (/** @type {Promise<unknown>} */ work) =>
-    work.catch((error) => troubles.push(explained(error))).then(page.redraw);
+    work.catch((error) => problems.push(explained(error))).then(page.redraw);
   /** @type {Awaited<ReturnType<typeof clusterOf>>} */
   let cluster;
   inBackground(
@@ -134,13 +140,13 @@ export async function open(page) {
   const verify = async () => {
     /** @type {Report} */
     const { failures = [] } = await db.request("/verify", { body: {}, timeout: VERIFY_TIMEOUT, signal });
-    troubles.push(...failures.slice(0, 5).map(({ reason }) => visible(sentence(reason))));
+    problems.push(...failures.slice(0, 5).map(({ reason }) => visible(sentence(reason))));
     health = await healthReport("health", signal);
   };
 
   return () => {
-    const [tone, sign, title, text] = summaryOf(health, signed.verdict);
-    const verified = Date.parse(/\d{4}-\S+Z/.exec(health.integrity)?.[0] ?? "") * 1000;
+    const [tone, sign, title, text] = summaryOf(health, signed);
+    const verified = Number(parseTime(/\d{4}-\S+Z/.exec(health.integrity)?.[0] ?? ""));
     const failing = (health.anchors ?? [])
       .filter(({ problem }) => problem)
       .map(({ anchor, problem }) => `anchor ${anchor}: ${problem}`);
@@ -161,12 +167,12 @@ export async function open(page) {
           <div><h2 id="state">${title}</h2><p class="soft">${text}</p></div>
         </div>
         <div class="tiles">
-          ${tile("Signed", signed.verdict.problem ? "Unknown" : blocks, signed.mark())}
+          ${tile("Signed", signed.finding.problem ? "Unknown" : blocks, signed.mark())}
           ${tile("Last verified", Number.isNaN(verified) ? "Not since the start" : time(verified), verifying)}
           ${anchoredTile(health.anchors ?? [])}
         </div>
       </section>
-      ${[...new Set([...warnings, ...troubles])].map((warning) => notice("warn", warning))}
+      ${[...new Set([...warnings, ...problems])].map((warning) => notice("warn", warning))}
       ${onward ? nothing : notice("info", "You have no role yet. The administrator of this database can give you one.")}
       ${cluster?.healthy === false ? cluster.card : nothing}
       <div class="halves">${chart.view()}${latest?.view()}</div>

@@ -19,6 +19,7 @@ import { textOf } from "./text.js";
  *   redraws. Meanwhile `isBusy(name)` is true, and the same action does not start again
  * @property {(name: string) => boolean} isBusy
  * @property {(title: string, content: unknown) => void} dialog
+ * @property {() => void} closeDialog
  * @property {() => void} reload opens the page again
  */
 

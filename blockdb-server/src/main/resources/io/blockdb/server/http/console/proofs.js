@@ -1,71 +1,109 @@
-// Compares what is on the screen with what the client can prove.
+// Reads with the client's proofs, and turns what the client says about its answers into marks. Nothing here compares a proof
+// with an answer: a marked row is an entry that the client has returned.
 
-import { compare } from "./client/codec.js";
-import { equal } from "./client/verifier/bytes.js";
+import { BlockDbError, UnprovedError } from "./client/index.js";
 import { Check, Mismatch, worstOf } from "./marks.js";
-import { digits, shortened, textOrHex } from "./text.js";
+import { naming, revisionOfEntry } from "./revisions.js";
+import { connect, SEARCH_TIMEOUT } from "./server.js";
+import { digits, explained } from "./text.js";
 
 /**
+ * @typedef {import("./client/index.js").BlockDb} BlockDb
  * @typedef {import("./client/index.js").Entry} Entry
- * @typedef {import("./marks.js").Verdict} Verdict
+ * @typedef {import("./client/index.js").Verdict} Verdict
+ * @typedef {import("./marks.js").Finding} Finding
  * @typedef {import("./page.js").Page} Page
  * @typedef {import("./revisions.js").Revision} Revision
- * @typedef {import("./trust.js").Trust} Trust
+ * @typedef {{revision: Revision, check: Check, erasure?: Checked}} Checked
+ */
+
+/**
+ * Where a page gets its entries.
+ *
+ * @typedef {object} Source
+ * @property {BlockDb} db proves each entry by its receipt, unless there is a `problem`
+ * @property {BlockDb} [states] proves that nothing is missing
+ * @property {string} [problem] why nothing is checked
  */
 
 /** A browser has six connections to a server. The others are for the user's next click. */
 const RECEIPTS_AT_ONCE = 4;
 
 /** @type {Promise<unknown>[]} */
-const lanes = Array.from({ length: RECEIPTS_AT_ONCE }, () => Promise.resolve());
+const queues = Array.from({ length: RECEIPTS_AT_ONCE }, () => Promise.resolve());
 
 /**
  * @template T
  * @param {() => Promise<T>} work
  */
 export function inTurn(work) {
-  const done = Promise.resolve(lanes.shift()).then(work);
-  lanes.push(done.catch(() => {}));
+  const done = Promise.resolve(queues.shift()).then(work);
+  queues.push(done.catch(() => {}));
   return done;
 }
 
 /**
- * The key of the entry in `_erasures` that erases an entry.
+ * The source that takes the server's word.
  *
- * @param {number} sequence
+ * @param {string} problem
+ * @returns {Source}
  */
-export function erasureKey(sequence) {
-  const key = new Uint8Array(8);
-  new DataView(key.buffer).setBigUint64(0, BigInt(sequence));
-  return key;
-}
+export const unproved = (problem) => ({ db: connect({ timeout: SEARCH_TIMEOUT }), problem });
 
 /**
- * What a revision shows otherwise than a proved entry; undefined if nothing. A proof of state has no time.
+ * Loads something with proofs. If the browser or the server can make none at present, it loads it without. A proof that is
+ * not valid is an error.
  *
- * @param {Revision} shown
- * @param {Entry} proved
+ * @template T
+ * @param {Page} page
+ * @param {(source: Source) => Promise<T>} load
+ * @returns {Promise<T>}
  */
-function difference(shown, proved) {
-  /** @type {<T>(one: T | undefined, other: T | undefined) => boolean} */
-  const differ = (one, other) => one !== undefined && other !== undefined && one !== other;
-  /** @type {[string, boolean][]} */
-  const parts = [
-    ["record", !equal(shown.key, proved.key) || shown.table !== proved.table],
-    ["change", shown.sequence !== proved.sequence || shown.deleted !== proved.deleted],
-    ["value", shown.value !== undefined && proved.value !== null && !(shown.value && equal(shown.value, proved.value))],
-    ["author", shown.author !== proved.author],
-    ["time", differ(shown.timestamp, proved.timestamp)],
-    ["block", differ(shown.height, proved.height) || differ(shown.ledger, proved.ledgerId)],
-    ["expiry", shown.expiresAt !== proved.expiresAt],
-  ];
-  const part = parts.find(([, differs]) => differs)?.[0];
-  if (!part && shown.value && !proved.value) {
-    throw new Error("the proof lacks the value, which may have been erased meanwhile: load the page again");
-  }
-  return (
-    part && `the server shows another ${part} than it can prove, at the key ${shortened(textOrHex(shown.key), 100)}`
+export async function withProofs(page, load) {
+  /** @param {unknown} error */
+  const without = (error) => load(unproved(explained(error))).catch(() => Promise.reject(error));
+  return page.trust().then(
+    ({ receipts, states }) =>
+      load({ db: receipts, states }).catch((error) =>
+        error instanceof BlockDbError && !(error instanceof UnprovedError) ? without(error) : Promise.reject(error),
+      ),
+    (error) => load(unproved(explained(error))),
   );
+}
+
+/** Takes a list apart into the portions that the user asks for. After a failure it gives no more, so it never skips one. */
+export class Pager {
+  more = true;
+  #entries;
+  /** @type {IteratorResult<Entry, void> | undefined} */
+  #next;
+  #broken = false;
+
+  /** @param {AsyncIterator<Entry, void> | Iterator<Entry, void>} entries */
+  constructor(entries) {
+    this.#entries = entries;
+  }
+
+  /**
+   * @template T
+   * @param {number} count
+   * @param {(entry: Entry) => Promise<T>} convert
+   */
+  async take(count, convert) {
+    if (this.#broken) {
+      throw new Error("the list has broken off: load the page again");
+    }
+    this.#broken = true;
+    const taken = [];
+    this.#next ??= await this.#entries.next();
+    while (!this.#next.done && taken.length < count) {
+      taken.push(this.#next.value);
+      this.#next = await this.#entries.next();
+    }
+    const converted = await Promise.all(taken.map((entry) => inTurn(() => convert(entry))));
+    [this.more, this.#broken] = [!this.#next.done, false];
+    return converted;
+  }
 }
 
 /** @type {WeakMap<Page, Map<string, Promise<string | undefined>>>} */
@@ -75,18 +113,18 @@ const provedNames = new WeakMap();
  * An entry has only the id of its author. Auditors can prove the name, and others are shown no name but their own.
  *
  * @param {Page} page
- * @param {Trust} trust
+ * @param {BlockDb} db
  * @param {string} id
  */
-function nameOf(page, { receipts }, id) {
+function provedName(page, db, id) {
   const { who, audits } = page.user;
-  if (!audits) {
-    return id === who.principal ? who.name : undefined;
+  if (!audits || id === "") {
+    return id === who.principal ? (who.name ?? undefined) : undefined;
   }
   const names = provedNames.get(page) ?? new Map();
   provedNames.set(page, names);
   if (!names.has(id)) {
-    const principal = receipts.receipt(id, { table: "_principals", signal: page.signal });
+    const principal = db.receipt(id, { table: "_principals", signal: page.signal });
     names.set(
       id,
       principal.then((entry) => (entry?.value ? /** @type {{name?: string}} */ (entry.json()).name : undefined)),
@@ -96,185 +134,130 @@ function nameOf(page, { receipts }, id) {
 }
 
 /**
- * Checks one revision by its receipt.
- *
  * @param {Page} page
- * @param {Revision} shown
+ * @param {string} problem
  */
-export function checkRevision(page, shown) {
-  const { table, key, sequence, ledger: ledgerId } = shown;
-  const { signal } = page;
-  return new Check(page, async (trust) => {
-    const proved = await inTurn(() => trust.receipts.receipt(key, { table, sequence, ledgerId, signal }));
-    const wrong = proved ? difference(shown, proved) : "the server has no receipt for what it shows";
-    if (wrong || !proved) {
-      throw new Mismatch(wrong);
-    }
-    if (shown.authorName !== undefined && shown.authorName !== (await nameOf(page, trust, shown.author))) {
-      throw new Mismatch("the server shows another name of the author than it can prove");
-    }
-    const what = shown.deleted ? "This deletion" : "This write";
-    const checked = [
-      `${what} is entry ${digits(sequence)} of the signed ledger, in block ${digits(Number(proved.height))}.`,
-      `The ledger has the same key, ${shown.value ? "value, " : ""}author and time as this page.`,
-    ];
-    const open = ["Whether it is the newest change of its record.", "Whether the server’s clock was right."];
-    const proof = { name: `receipt-${sequence}.json`, text: String(proved.proof?.receipt) };
-    if (shown.value === null && !shown.deleted) {
-      if (!page.user.audits) {
-        open.unshift("Whether the value was really erased. An auditor can check that.");
-        return { state: "partly", label: "Proved without its value", checked, open, proof };
-      }
-      if (
-        !(await trust.receipts.receipt(erasureKey(sequence), { table: "_erasures", ledgerId: proved.ledgerId, signal }))
-      ) {
-        throw new Mismatch("the server withholds the value, and cannot prove that it was erased");
-      }
-      checked.push("The ledger records that the value was erased.");
-    }
-    return { state: "proved", label: "Proved", checked, open, proof };
-  });
-}
+export const notChecked = (page, problem) =>
+  new Check(page, async () => ({ state: "unchecked", label: "Not checked", problem }));
 
 /**
- * Where a list differs from a proved one; undefined if nowhere. It reads no further than the first difference.
- *
- * @param {Revision[]} shown
- * @param {AsyncIterable<Entry> | Entry[]} proved
- * @returns {Promise<{problem: string, longer: boolean} | undefined>} `longer`: the proved list only goes on
+ * @param {Page} page
+ * @param {BlockDb} db
+ * @param {{table: string, key: Uint8Array, sequence: number, ledgerId?: string}} entry
  */
-async function listDifference(shown, proved) {
-  let at = 0;
-  for await (const entry of proved) {
-    const one = shown[at++];
-    const problem =
-      !one || compare(entry.key, one.key) < 0 || (equal(entry.key, one.key) && entry.sequence < one.sequence)
-        ? `the server has left out entry ${entry.sequence}, with the key ${shortened(textOrHex(entry.key), 100)}`
-        : difference(one, entry);
-    if (problem) {
-      return { problem, longer: !one };
-    }
+async function receiptOf({ signal }, db, { table, key, sequence, ledgerId }) {
+  const entry = await db.receipt(key, { table, sequence, ledgerId, signal });
+  if (!entry) {
+    throw new Mismatch(`the server has no receipt for entry ${sequence}`);
   }
-  return at < shown.length ? { problem: "the server shows more than it can prove", longer: false } : undefined;
+  return entry;
 }
 
-/** @type {Verdict} */
-const OUTDATED = {
-  state: "outdated",
-  label: "Not up to date",
-  problem: "The ledger has a newer change than this page shows. Load the page again.",
-};
-
-/** @type {(what: string) => Verdict} */
-const notProvable = (what) => ({
-  state: "partly",
-  label: "Proved one by one",
-  open: [`Whether ${what} is missing. An administrator can switch on such proofs for this table.`],
-});
-
 /**
- * Proves that some records are all within a range of keys.
+ * An entry of the client as a page shows it, with its mark.
  *
  * @param {Page} page
- * @param {import("./revisions.js").Table} table
- * @param {Revision[]} records in the order of their keys
- * @param {{from?: Uint8Array, to?: Uint8Array, at: number | string, past: boolean}} range `at` is the state that the
- *   server has listed
+ * @param {Source} source
+ * @param {Entry} given
+ * @param {boolean} [showsValue] default: whether the user may read it
+ * @returns {Promise<Checked>}
  */
-export function checkRange(page, table, records, { from, to, at, past }) {
-  return new Check(page, async ({ states }) => {
-    if (!table.proved) {
-      return notProvable("a record");
-    }
-    const compared = async (/** @type {number | string | undefined} */ state) => {
-      const proved = [];
-      for await (const entry of states.scan({
-        table: table.name,
-        from,
-        to,
-        at: state,
-        pageSize: 1000,
-        signal: page.signal,
-      })) {
-        if (proved.push(entry) > records.length) {
-          break;
-        }
+export async function checkedOf(page, source, given, showsValue = page.user.reads(given.table)) {
+  if (source.problem !== undefined) {
+    const revision = (await naming(page))(revisionOfEntry(given, showsValue));
+    return { revision, check: notChecked(page, source.problem) };
+  }
+  // A proof of state has no time.
+  const entry = given.proof?.receipt ? given : await receiptOf(page, source.db, given);
+  const { sequence, height = 0, author = "", state, proof } = entry;
+  const revision = { ...revisionOfEntry(entry, showsValue), authorName: await provedName(page, source.db, author) };
+  /** @type {Finding} */
+  const finding = {
+    state: "proved",
+    label: "Proved",
+    checked: [
+      `This ${entry.deleted ? "deletion" : "write"} is entry ${digits(sequence)} of the signed ledger, in block ${digits(height)}.`,
+      `Its key, ${revision.value ? "value, " : ""}author and time on this page come from that proof.`,
+      ...(state === "erased" ? ["The ledger records that the value was erased."] : []),
+    ],
+    open: ["Whether it is the newest change of its record.", "Whether the server’s clock was right."],
+    proof: { name: `receipt-${sequence}.json`, text: String(proof?.receipt) },
+  };
+  if (showsValue && state === "withheld") {
+    Object.assign(finding, { state: "partly", label: "Proved without its value" });
+    finding.open?.unshift("Why the value is missing. The server withholds it, and proves no erasure.");
+  }
+  const erasure = proof?.erasure && (await checkedOf(page, source, proof.erasure));
+  return { revision, check: new Check(page, async () => finding), erasure };
+}
+
+/**
+ * Replaces what a route without proofs has listed with the proved entry. If that fails, the row stays and its mark says so.
+ *
+ * @param {Page} page
+ * @param {Revision} listed
+ * @param {{showsValue?: boolean, block?: number}} [options] `block` is the one that the page is about
+ * @returns {Promise<Checked>}
+ */
+export async function proveListed(page, listed, { showsValue = false, block } = {}) {
+  try {
+    const { receipts: db } = await page.trust();
+    return await inTurn(async () => {
+      const entry = await receiptOf(page, db, { ...listed, ledgerId: listed.ledger });
+      if (entry.ledgerId !== listed.ledger || entry.height !== (block ?? entry.height)) {
+        throw new Mismatch(`entry ${entry.sequence} is not where the server has listed it`);
       }
-      // A proof has keys that share 200 bytes in any order.
-      return listDifference(
-        records,
-        proved.sort((one, other) => compare(one.key, other.key)),
-      );
-    };
-    // The server could pass an old state off as the present. So the listed state only explains a difference.
-    if (!past && !(await compared(undefined))) {
-      return {
-        state: "proved",
-        label: "Nothing is missing",
-        checked: ["As far as the list goes, no record is missing, and each has its newest value."],
-      };
-    }
-    const wrong = await compared(at);
-    if (records.some(({ expiresAt = Infinity }) => expiresAt <= Date.now() * 1000)) {
-      return {
-        ...OUTDATED,
-        problem: "A record on this page has expired, by this computer’s clock. Load the page again.",
-      };
-    }
-    if (wrong) {
-      throw new Mismatch(wrong.problem);
-    }
-    return past
-      ? {
-          state: "proved",
-          label: "Nothing is missing",
-          checked: [`As far as the list goes, it has all records of the state after block ${at}.`],
-          open: ["Whether that block is the last one of the chosen time.", "Records that have expired since."],
-        }
-      : OUTDATED;
-  });
+      return checkedOf(page, { db }, entry, showsValue);
+    });
+  } catch (error) {
+    return { revision: listed, check: new Check(page, () => Promise.reject(error)) };
+  }
 }
 
 /**
- * Proves that some revisions are the whole history of a record, or its beginning.
+ * What is known about a list as a whole, from the client's verdict.
  *
- * @param {Page} page
- * @param {import("./revisions.js").Table} table
- * @param {Uint8Array} key
- * @param {Revision[]} revisions the oldest first
- * @param {boolean} whole
+ * @param {Source} source
+ * @param {Verdict} verdict
+ * @param {{checked: string[], advice: string}} words what a proof of completeness shows, and how to get one
+ * @returns {Finding}
  */
-export function checkHistory(page, table, key, revisions, whole) {
-  return new Check(page, async ({ states }) => {
-    if (!table.proved) {
-      return notProvable("a change");
-    }
-    const wrong = await listDifference(revisions, states.history(key, { table: table.name, signal: page.signal }));
-    if (wrong && !wrong.longer) {
-      throw new Mismatch(wrong.problem);
-    }
-    if (!whole) {
-      const checked = ["No change is missing up to the last one on this page."];
-      return { state: "proved", label: "Nothing is missing so far", checked, open: ["The later changes."] };
-    }
-    const all = revisions.length === 0 ? "No record ever had this key." : "These are all changes of the record.";
-    return wrong ? OUTDATED : { state: "proved", label: "Nothing is missing", checked: [all] };
-  });
+export function completenessOf({ problem }, verdict, { checked, advice }) {
+  if (problem !== undefined) {
+    return { state: "unchecked", label: "Not checked", problem };
+  }
+  const { unproved, heights } = verdict;
+  // Each row has a mark of its own, which says whether its value is missing.
+  unproved.delete("withheld");
+  const open = verdict.sentences();
+  if (unproved.has("complete") || heights.size === 0) {
+    return { state: "partly", label: "Proved one by one", open: [...open, advice].filter(Boolean) };
+  }
+  const blocks = [...heights.values()].map(digits).join(", ");
+  const state =
+    heights.size > 1
+      ? `The shards show their states after the blocks ${blocks}.`
+      : `This is the state after block ${blocks}.`;
+  const finding = { checked: [...checked, state], open };
+  if (unproved.has("time")) {
+    return { ...finding, state: "partly", label: "Complete, at a time that is not proved" };
+  }
+  return unproved.has("transactions")
+    ? { ...finding, state: "shards", label: "Complete in each shard" }
+    : { ...finding, state: "proved", label: "Nothing is missing" };
 }
 
 /**
- * The mark of a list: the worst of its rows, and of the proofs that nothing is missing.
+ * The mark of a list: the worst of its rows, and of what is known about it as a whole.
  *
  * @param {Page} page
  * @param {Check[]} rows
- * @param {Check[]} wholeness at least one
+ * @param {Finding} list
  */
-export function checkList(page, rows, wholeness) {
+export function checkList(page, rows, list) {
   return new Check(page, async () => {
-    const [each, whole] = await Promise.all(
-      [rows, wholeness].map((checks) => Promise.all(checks.map(({ done }) => done))),
-    );
-    const [list, worst] = [worstOf(whole), worstOf([...whole, ...each])];
+    const each = await Promise.all(rows.map(({ done }) => done));
+    const worst = worstOf([list, ...each]);
     if (worst.problem) {
       return worst;
     }
@@ -282,7 +265,7 @@ export function checkList(page, rows, wholeness) {
     const signed = `The signed ledger has ${entries} on this page.`;
     return {
       state: worst.state,
-      label: worst === list ? list.label : "Proved, except for an erasure",
+      label: worst === list ? list.label : "Proved, except for a withheld value",
       checked: [...(each.length > 0 ? [signed] : []), ...(list.checked ?? [])],
       open: [...(list.open ?? []), ...(worst === list ? [] : (worst.open ?? []).slice(0, 1))],
     };
@@ -292,9 +275,7 @@ export function checkList(page, rows, wholeness) {
 /**
  * Stands for a proof that nothing is missing, where there is none.
  *
- * @param {Page} page
  * @param {string} why
+ * @returns {Finding}
  */
-export function notComplete(page, why) {
-  return new Check(page, async () => ({ state: "partly", label: "Proved one by one", open: [why] }));
-}
+export const notComplete = (why) => ({ state: "partly", label: "Proved one by one", open: [why] });

@@ -1,4 +1,4 @@
-// What the address of a table asks for, and the same as the parameters of /api/v1/find.
+// What the address of a table asks for, and the same as the options of a search.
 
 import { quote } from "./client/index.js";
 
@@ -6,7 +6,6 @@ import { quote } from "./client/index.js";
  * @typedef {import("./fields.js").Kind} Kind
  * @typedef {"=" | "!=" | "<" | "<=" | ">" | ">=" | "contains" | "starts with"} Sign
  * @typedef {{field: string, test: string, value: string}} Filter `test` is a name in TESTS
- * @typedef {{field: string, kind: Kind, sign: Sign, value: string}} Comparison
  * @typedef {object} Query
  * @property {string} prefix
  * @property {string} at a date or a time in UTC; empty for the present
@@ -94,12 +93,11 @@ export function paramsOf(table, { filters, descending, ...texts }) {
 }
 
 /**
- * The comparisons that a filter stands for. Those of dates compare times, and a day or a month is a range of them.
+ * The condition that a filter stands for. A date in a condition is its whole day.
  *
  * @param {Filter} filter
- * @returns {Comparison[]}
  */
-export function comparisonsOf({ field, test, value }) {
+export function conditionOf({ field, test, value }) {
   const known = TESTS.get(test);
   if (!known || !FIELD.test(field)) {
     throw new Error("a filter in the address is damaged: remove it");
@@ -108,28 +106,29 @@ export function comparisonsOf({ field, test, value }) {
   if (FORMS[input]?.[0].test(value) === false) {
     throw new Error(`a filter needs ${FORMS[input][1]}, but has “${value}”`);
   }
-  if (kind !== "date") {
-    return [{ field, kind, sign, value: kind === "number" ? value.replace(/^(-?)\./, "$10.") : value }];
+  const name = typed({ field, kind });
+  if (input !== "month") {
+    return `${name} ${sign} ${kind === "text" ? quote(value) : value}`;
   }
-  const first = new Date(input === "month" ? value + "-01" : value);
-  const next = new Date(first);
-  next.setUTCMonth(first.getUTCMonth() + (input === "month" ? 1 : 0), input === "month" ? 1 : first.getUTCDate() + 1);
-  /** @type {Comparison[]} */
-  const bounds = [
-    { field, kind, sign: ">=", value: first.toISOString() },
-    { field, kind, sign: "<", value: next.toISOString() },
-  ];
-  return sign === "=" ? bounds : [bounds[sign === ">=" ? 0 : 1]];
+  const [year, month] = value.split("-").map(Number);
+  // The calendar repeats after 400 years, and Date takes small years for those after 1900.
+  const days = new Date(Date.UTC(2000 + (year % 400), month, 0)).getUTCDate();
+  return `${name} >= ${value}-01 and ${name} <= ${value}-${days}`;
 }
 
 /**
- * The condition of all filters; undefined if there are none.
+ * The options of the client's search. They are undefined where the query asks for nothing.
  *
- * @param {Filter[]} filters
+ * @param {Query} query
  */
-export function whereOf(filters) {
-  const written = filters
-    .flatMap(comparisonsOf)
-    .map((one) => `${typed(one)} ${one.sign} ${one.kind === "text" ? quote(one.value) : one.value}`);
-  return written.join(" and ") || undefined;
+export function searchOf({ filters, sort, descending, group, sum }) {
+  if ([split(sort).field, split(group).field, sum].some((field) => field !== "" && !FIELD.test(field))) {
+    throw new Error("a field in the address is damaged: choose it again");
+  }
+  return {
+    where: filters.map(conditionOf).join(" and ") || undefined,
+    order: sort ? sort + (descending ? ":desc" : "") : undefined,
+    groupBy: group || undefined,
+    sum: sum ? sum + ":number" : undefined,
+  };
 }

@@ -1,10 +1,10 @@
 // One record: what it has now, and who changed what and when.
 
 import { startsWith } from "./client/reads.js";
+import { evidenceButton } from "./evidence.js";
 import { leavesIn } from "./fields.js";
 import { History } from "./history.js";
 import { html, nothing } from "./lit/lit-html.js";
-import { evidenceButton } from "./marks.js";
 import { address, keyIn } from "./page.js";
 import { action, download, heading, icon, notice, stored, time } from "./parts.js";
 import { byAuthor, holdsOf, tableNamed } from "./revisions.js";
@@ -16,8 +16,10 @@ import { differencesView, fieldsView } from "./values.js";
  * @typedef {import("./page.js").Page} Page
  * @typedef {import("./revisions.js").Revision} Revision
  * @typedef {{at: number, sign: import("./parts.js").Icon, title: unknown, check?: import("./marks.js").Check,
- *   body?: unknown}} Happening
+ *   body?: unknown}} TimelineEvent
  */
+
+const WITHHELD = "The server withholds this value, and does not prove that it was erased.";
 
 /** @type {(revision: Revision, micros: number) => boolean} */
 const hasExpired = ({ expiresAt }, micros) => expiresAt !== undefined && expiresAt <= micros;
@@ -53,22 +55,22 @@ function links({ user }, { revision: { sequence, ledger, height, value }, batch 
  * @param {Revision | undefined} before
  * @param {number} until when the next revision came; now for the newest one
  * @param {string} first the verb for a revision without one before it
- * @returns {Happening[]}
+ * @returns {TimelineEvent[]}
  */
-function happeningsOf(page, change, before, until, first) {
+function eventsOf(page, change, before, until, first) {
   const { revision, check, erasure } = change;
-  const { value, deleted, expiresAt, timestamp: at = 0 } = revision;
+  const { value, deleted, withheld, expiresAt, timestamp: at = 0 } = revision;
   const fresh = !before || before.deleted || hasExpired(before, at);
   const verb = deleted ? "Deleted" : !before ? first : fresh ? "Created again" : "Changed";
   let content;
   if (value) {
     content = !fresh && before.value ? differencesView(before.value, value) : fieldsView(value);
   } else if (!deleted && (value === null || erasure)) {
-    content = html`<p class="soft">This value was erased.${erasure ? "" : " Auditors see when, by whom and why."}</p>`;
+    content = html`<p class="soft">${withheld ? WITHHELD : "This value was erased."}</p>`;
   }
   const expiry = expiresAt === undefined ? nothing : html`<p class="soft">Valid until ${time(expiresAt)}.</p>`;
   const body = html`${content}${expiry}${links(page, change)}`;
-  /** @type {Happening[]} */
+  /** @type {TimelineEvent[]} */
   const all = [{ at, sign: deleted ? "cross" : fresh ? "plus" : "pen", title: doneBy(verb, revision), check, body }];
   if (expiresAt !== undefined && hasExpired(revision, until)) {
     all.push({ at: expiresAt, sign: "clock", title: "Expired" });
@@ -80,7 +82,7 @@ function happeningsOf(page, change, before, until, first) {
       sign: "dash",
       title: doneBy("Erased", erasure.revision),
       check: erasure.check,
-      body: html`<p>Reason: ${reason ? stored(reason, 2000) : "none was given"}</p>
+      body: html`<p>${erasure.revision.value ? html`Reason: ${reason ? stored(reason, 2000) : "none was given"}` : "Auditors see the reason."}</p>
         <p class="soft">The value of ${time(at)} was removed from the database.</p>`,
     });
   }
@@ -94,16 +96,16 @@ function happeningsOf(page, change, before, until, first) {
  */
 function timeline(page, { changes, more }, first) {
   const now = more ? 0 : Date.now() * 1000;
-  const happenings = changes.flatMap((change, i) =>
-    happeningsOf(page, change, changes[i - 1]?.revision, changes[i + 1]?.revision.timestamp ?? now, first),
+  const events = changes.flatMap((change, i) =>
+    eventsOf(page, change, changes[i - 1]?.revision, changes[i + 1]?.revision.timestamp ?? now, first),
   );
   return html`<ol class="timeline">
-    ${happenings
+    ${events
       .sort((one, other) => one.at - other.at)
       .map(
         ({ at, sign, title, check, body }) => html`<li>
           <span class="dot">${icon(sign)}</span>
-          <div class="happening">
+          <div class="event">
             <div class="title"><h3>${title}</h3><span class="row soft">${time(at)}${check?.sign()}</span></div>
             ${body}
           </div>
@@ -116,7 +118,7 @@ function timeline(page, { changes, more }, first) {
 function present({ changes, more, present: read, check }) {
   /** @type {Change | undefined} */
   const newest = more ? read : changes.at(-1);
-  const { value, deleted } = newest?.revision ?? {};
+  const { value, deleted, withheld } = newest?.revision ?? {};
   const gone = (/** @type {string} */ text) => html`<p class="soft">${text}</p>`;
   let content;
   if (!newest) {
@@ -126,7 +128,9 @@ function present({ changes, more, present: read, check }) {
   } else if (value === undefined && !newest.erasure) {
     content = gone("Your role does not include values. Ask the administrator for the role reader.");
   } else {
-    content = value ? fieldsView(value) : gone("The value was erased. The ledger keeps who wrote it and when.");
+    content = value
+      ? fieldsView(value)
+      : gone(withheld ? WITHHELD : "The value was erased. The ledger keeps who wrote it and when.");
   }
   return html`<section class="card" aria-labelledby="now">
     <div class="title"><h2 id="now">Now</h2>${(more ? read?.check : check)?.sign()}</div>
@@ -140,8 +144,7 @@ export async function open(page) {
   const key = keyIn(params);
   const [table, holds] = await Promise.all([tableNamed(page, params.get("table") ?? "default"), holdsOf(page)]);
   const { name } = table;
-  const history = new History(page, table, key, (name.startsWith("_") && params.get("ledger")) || undefined);
-  await history.showMore();
+  const history = await History.open(page, table, key, (name.startsWith("_") && params.get("ledger")) || undefined);
   /** @type {[string, string][]} */
   const above = [
     ["Tables", address("tables")],

@@ -6,14 +6,15 @@ import { icon, stored } from "./parts.js";
 import { counted } from "./text.js";
 
 /**
- * What is undefined here is not on the screen. Everything else is compared with the proof.
+ * What is undefined here is not on the screen.
  *
  * @typedef {object} Revision
  * @property {string} table
  * @property {Uint8Array} key
  * @property {number} sequence
  * @property {boolean} deleted
- * @property {Uint8Array | null} [value] null if it is deleted or erased
+ * @property {Uint8Array | null} [value] null if it is deleted, erased or withheld
+ * @property {boolean} [withheld] whether the value is missing without a proved erasure
  * @property {string} author an id; empty if none is recorded
  * @property {string} [authorName]
  * @property {number} [timestamp]
@@ -23,10 +24,10 @@ import { counted } from "./text.js";
  */
 
 /**
- * An entry of an answer in base64.
+ * An entry that a route of the ledger lists, in base64.
  *
- * @typedef {{key?: string, value?: string | null, table?: string, kind?: string, sequence_number: number, height?: number,
- *   timestamp?: number, expires_at?: number, author?: string, author_name?: string}} Listed
+ * @typedef {{key: string, table: string, kind?: string, sequence_number: number, height?: number, timestamp?: number,
+ *   author?: string}} Listed
  */
 
 /**
@@ -38,24 +39,11 @@ import { counted } from "./text.js";
 
 /**
  * @param {Listed} listed
- * @param {{table?: string, key?: Uint8Array, ledger?: string}} known what was asked for, or stands elsewhere in the answer
+ * @param {string} ledger
  * @returns {Revision}
  */
-export function revisionOf(listed, known) {
-  const { value } = listed;
-  return {
-    table: known.table ?? String(listed.table),
-    key: known.key ?? base64(listed.key, "a key"),
-    sequence: listed.sequence_number,
-    deleted: listed.kind === "delete",
-    value: typeof value === "string" ? base64(value, "a value") : value,
-    author: listed.author ?? "",
-    authorName: listed.author_name,
-    timestamp: listed.timestamp,
-    height: listed.height,
-    expiresAt: listed.expires_at || undefined,
-    ledger: known.ledger,
-  };
+export function revisionOf({ table, key, sequence_number: sequence, kind, author = "", timestamp, height }, ledger) {
+  return { table, key: base64(key, "a key"), sequence, deleted: kind === "delete", author, timestamp, height, ledger };
 }
 
 /**
@@ -66,19 +54,25 @@ export function revisionOf(listed, known) {
 export function revisionOfEntry(entry, readable) {
   const { table, key, sequence, deleted, author = "", timestamp, height, expiresAt, ledgerId: ledger } = entry;
   const value = readable ? entry.value : undefined;
-  return { table, key, sequence, deleted, value, author, timestamp, height, expiresAt, ledger };
+  const withheld = readable && entry.state === "withheld";
+  return { table, key, sequence, deleted, value, withheld, author, timestamp, height, expiresAt, ledger };
 }
 
+/** @type {WeakMap<import("./page.js").Page, Promise<{principals: {id: string | null, name: string | null}[]}>>} */
+const listedNames = new WeakMap();
+
 /**
- * Returns a function that adds the name of its author to a revision, as far as the user may know names.
+ * Returns a function that adds the name of its author to a revision, as far as the user may know names. They are the server's word.
  *
  * @param {import("./page.js").Page} page
  */
-export async function naming({ db, user, signal }) {
-  /** @type {{principals: {id: string | null, name: string | null}[]}} */
-  const { principals } = user.audits
-    ? await db.request("auth/principals", { signal })
-    : { principals: [{ id: user.who.principal, name: user.who.name }] };
+export async function naming(page) {
+  const { db, user, signal } = page;
+  const own = { principals: [{ id: user.who.principal, name: user.who.name }] };
+  const listed =
+    listedNames.get(page) ?? (user.audits ? db.request("auth/principals", { signal }) : Promise.resolve(own));
+  listedNames.set(page, listed);
+  const { principals } = await listed;
   const names = new Map(principals.map(({ id, name }) => [id, name]));
   return (/** @type {Revision} */ revision) => ({ ...revision, authorName: names.get(revision.author) ?? undefined });
 }

@@ -4,7 +4,7 @@ import { labelOf } from "./fields.js";
 import { live } from "./lit/directives/live.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { icon, stored, submitted } from "./parts.js";
-import { comparisonsOf, split, TESTS } from "./query.js";
+import { conditionOf, split, TESTS } from "./query.js";
 import { shortened, visible } from "./text.js";
 
 /**
@@ -90,7 +90,7 @@ export function searchView(page, query, columns, go) {
     const add = submitted(() =>
       page.act("filter", () => {
         const added = { field: filter.column.field, test: filter.test, value: filter.value };
-        comparisonsOf(added);
+        conditionOf(added);
         go({ filters: [...query.filters, added] });
       }),
     );

@@ -10,6 +10,9 @@ import { storedLogin, storeLogin } from "./session.js";
 
 const ADDRESS = new URL(".", document.baseURI).href;
 
+/** In milliseconds. A search may read a whole table. */
+export const SEARCH_TIMEOUT = 120_000;
+
 /** Whether the server accepts no connection without the browser's certificate. */
 let needsCertificate = false;
 

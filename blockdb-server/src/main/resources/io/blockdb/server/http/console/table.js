@@ -1,10 +1,11 @@
 // The records of one table as a grid, with their totals.
 
+import { parseAt } from "./client/moment.js";
 import { csvOf } from "./csv.js";
+import { evidenceButton } from "./evidence.js";
 import { columnsOf, labelOf, leavesIn } from "./fields.js";
-import { Listing, scanned } from "./listing.js";
+import { Listing } from "./listing.js";
 import { html, nothing } from "./lit/lit-html.js";
-import { evidenceButton } from "./marks.js";
 import { address, recordAddress } from "./page.js";
 import {
   action,
@@ -19,10 +20,10 @@ import {
   submitted,
   time,
 } from "./parts.js";
+import { Pager } from "./proofs.js";
 import { paramsOf, queryOf, split, typed } from "./query.js";
 import { authorOf, holdsOf, rulesOf, tableNamed } from "./revisions.js";
 import { groupLabel, searchView, typedIn } from "./search.js";
-import { unless } from "./server.js";
 import { counted, dayOf, digits, explained, grouped, isoOf, textOrHex, timeOf } from "./text.js";
 
 /**
@@ -118,7 +119,7 @@ function totalsCard(table, { group, sum }, { groups, more, check }) {
  * @param {import("./search.js").Go} go
  */
 function recordsGrid(page, query, listing, columns, go) {
-  const readable = listing.rows.every(({ record }) => record.value !== undefined);
+  const readable = listing.rows.every(({ revision }) => revision.value !== undefined);
   /** @type {(label: unknown, sort: string, sortable: boolean, kind?: string) => unknown} */
   const header = (label, sort, sortable, kind) => {
     const active = sortable && split(query.sort).field === split(sort).field;
@@ -129,7 +130,7 @@ function recordsGrid(page, query, listing, columns, go) {
     </th>`;
   };
   // The server finds records in an order of its own, unless a field is named.
-  const byKey = page.user.reads(listing.rows[0].record.table) && (query.prefix !== "" || query.filters.length === 0);
+  const byKey = page.user.reads(listing.rows[0].revision.table) && (query.prefix !== "" || query.filters.length === 0);
   const head = [
     PROOF_COLUMN,
     header("Key", "", byKey),
@@ -140,11 +141,11 @@ function recordsGrid(page, query, listing, columns, go) {
     "By",
   ];
   const rows = listing.rows.map(
-    ({ record, check }) => html`<tr>
+    ({ revision: record, check }) => html`<tr>
       <td class="tight">${check.sign()}</td>
       <th scope="row">
         <a href=${recordAddress(record)}>${stored(record.key, 60)}</a>
-        ${record.value === null ? html`<span class="tag">erased</span>` : nothing}
+        ${record.value === null ? html`<span class="tag">${record.withheld ? "withheld" : "erased"}</span>` : nothing}
       </th>
       ${columns.map((column) => html`<td class=${column.kind}>${stored(cellOf(record, column).replace(/[\n\t]/g, " "), 60)}</td>`)}
       ${readable ? html`<td class="soft">${time(record.timestamp ?? 0, dayOf)}</td>` : nothing}
@@ -178,7 +179,7 @@ function gapNotice([field, count]) {
   return notice(
     "warn",
     html`At least ${counted(count, "record has", "records have")} no usable value in the field “${stored(labelOf(field))}”.
-      A filter, an order or a sum of this field leaves such records out.`,
+      A filter or a sum of this field leaves such records out, and an order puts them last.`,
   );
 }
 
@@ -188,8 +189,12 @@ function gapNotice([field, count]) {
  */
 function pastNotice(table, query) {
   const { at } = query;
-  const micros = at.includes("-") ? Date.parse(at) * 1000 : Number.NaN;
-  const when = Number.isNaN(micros)
+  const { heights, micros: exact } = parseAt(at);
+  if (!heights && exact === undefined) {
+    return nothing;
+  }
+  const micros = Number(exact);
+  const when = heights
     ? `after block ${at}`
     : at.length > 10
       ? `on ${timeOf(micros)}`
@@ -197,6 +202,18 @@ function pastNotice(table, query) {
   const text = html`This is the table as it was ${when}, without records that have expired since.
     <a href=${address("table", paramsOf(table, { ...query, at: "" }))}>Show the present</a>`;
   return notice("info", text, "clock");
+}
+
+/**
+ * Some records whose fields the controls offer. No mark covers them, and without them the page still works.
+ *
+ * @param {Page} page
+ * @param {string} table
+ * @param {string} prefix
+ */
+function sampleOf({ db, signal }, table, prefix) {
+  const first = new Pager(db.scan({ table, prefix, pageSize: SAMPLE + 1, signal }));
+  return first.take(SAMPLE, async (entry) => entry).catch(() => []);
 }
 
 /** @type {import("./page.js").Open} */
@@ -225,10 +242,9 @@ export async function open(page) {
       failure = explained(error);
       return undefined;
     }),
-    readable ? unless([400], scanned(page, table, { ...query, at: "", descending: false })(SAMPLE).next()) : undefined,
+    readable ? sampleOf(page, name, query.prefix) : [],
   ]);
-  const known = () =>
-    columnsOf([...(listing?.rows.map(({ record }) => record) ?? []), ...(sample?.value?.records ?? [])]);
+  const known = () => columnsOf([...(listing?.rows.map(({ revision }) => revision) ?? []), ...sample]);
   const search = searchView(page, query, known().slice(0, 200), go);
 
   /** @param {Listing} shown */
@@ -242,7 +258,7 @@ export async function open(page) {
         : `The first ${counted(rows.length, "record")}`;
     const hint = query.prefix || query.filters.length > 0 ? "Upper and lower case must match." : "";
     const hidden = counted(columns.length - COLUMNS_SHOWN, "more field");
-    const mark = rows.length > 0 || shown.check?.verdict.state !== "partly" ? shown.check?.mark() : nothing;
+    const mark = rows.length > 0 || shown.check?.finding.state !== "partly" ? shown.check?.mark() : nothing;
     const save = async () => saveRecords(name, await shown.all());
     return html`${[...shown.gaps].map(gapNotice)}
       ${shown.totals ? totalsCard(name, query, shown.totals) : nothing}

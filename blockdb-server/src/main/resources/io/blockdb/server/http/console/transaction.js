@@ -1,14 +1,12 @@
 // All writes of the transaction or batch that an entry belongs to.
 
-import { keyRoute } from "./client/http.js";
-import { equal } from "./client/verifier/bytes.js";
+import { UnprovedError } from "./client/index.js";
 import { html, nothing } from "./lit/lit-html.js";
-import { Check, Mismatch } from "./marks.js";
+import { Mismatch } from "./marks.js";
 import { address, recordAddress } from "./page.js";
 import { action, heading, icon, notice, saveButton, stored, time } from "./parts.js";
-import { checkList, checkRevision, inTurn, notComplete } from "./proofs.js";
+import { checkList, notComplete, proveListed } from "./proofs.js";
 import { byAuthor, naming, revisionOf } from "./revisions.js";
-import { unless } from "./server.js";
 import { counted } from "./text.js";
 import { fieldsView } from "./values.js";
 
@@ -32,102 +30,57 @@ function batchAt({ db, signal }, place, skip) {
 }
 
 /**
- * Adds its value to a revision, if the user may read it. A history has no page that begins at a sequence, but a receipt has it.
- *
- * @param {Page} page
- * @param {Revision} revision
- * @returns {Promise<Revision>}
- */
-async function withValue({ db, user, signal }, revision) {
-  if (!user.reads(revision.table)) {
-    return revision;
-  }
-  const { path, query } = keyRoute("receipt", revision.table, revision.key, { sequence: revision.sequence });
-  /** @type {{value: string | null}} */
-  const { value } = await db.request(path, { query, signal });
-  return { ...revision, value: revisionOf({ value, sequence_number: revision.sequence }, revision).value };
-}
-
-/**
- * The bundle of a transaction, and an entry of it in each ledger. Undefined if the user may not see all of it.
+ * The proved writes of a transaction. Undefined if the user may not see all of them, or nothing can be proved at present.
  *
  * @param {Page} page
  * @param {string} id
+ * @param {Required<Place>} place of the entry that the address names
  */
-async function partsOf({ db, signal }, id) {
-  /** @type {{parts: {outcome: {sequence: number, checkpoint: string}, entries: string[]}[]} | undefined} */
-  const bundle = await unless([403], db.request(`tx/${encodeURIComponent(id)}/receipt`, { signal }));
-  return bundle?.parts
-    .filter(({ entries }) => entries.length > 0)
-    .map(({ outcome, entries }) => ({
-      ledger: outcome.checkpoint.split("\n")[0].slice(-32),
-      sequence: outcome.sequence - entries.length,
-    }));
+async function bundleOf({ trust, signal }, id, { ledger, sequence }) {
+  const bundle = await trust()
+    .then(({ receipts }) => receipts.bundle(id, { signal }))
+    .catch((error) => (error instanceof UnprovedError ? Promise.reject(error) : undefined));
+  if (bundle?.writes.some((write) => write.ledgerId === ledger && write.sequence === sequence) === false) {
+    throw new Mismatch("the server names a transaction that has not made this write");
+  }
+  return bundle && { ...bundle, writes: bundle.writes.filter(({ table }) => !table.startsWith("_")) };
 }
 
 /** @type {import("./page.js").Open} */
 export async function open(page) {
-  const { params, signal } = page;
+  const { params, user } = page;
   const asked = { ledger: params.get("ledger") ?? undefined, sequence: Number(params.get("sequence")) };
   const [first, named] = await Promise.all([batchAt(page, asked, 0), naming(page)]);
   const id = first.tx_id;
-  const parts = id === null ? undefined : await partsOf(page, id);
-  const places = parts ?? [asked];
-  const batches = parts ? await Promise.all(parts.map((place) => batchAt(page, place, 0))) : [first];
-  const count = batches.reduce((sum, batch) => sum + batch.count, 0);
-  const skips = batches.map(() => 0);
-  /** @type {import("./history.js").Checked[]} */
+  const place = { ...asked, ledger: asked.ledger ?? first.ledger_id };
+  const bundle = id === null ? undefined : await bundleOf(page, id, place);
+  const count = bundle?.writes.length ?? first.count;
+  /** @type {import("./proofs.js").Checked[]} */
   const writes = [];
-  /** @type {Check} */
+  /** @type {import("./marks.js").Check} */
   let check;
-  /** @type {string | undefined} */
-  let saved;
 
-  const bundled = (/** @type {string} */ transaction, /** @type {Revision[]} */ shown) =>
-    new Check(page, async ({ receipts }) => {
-      const bundle = await receipts.bundle(transaction, { signal });
-      const proved = bundle.writes.filter(({ table }) => !table.startsWith("_"));
-      const same = shown.every(
-        ({ ledger, sequence, key }, i) =>
-          proved[i]?.ledgerId === ledger && proved[i].sequence === sequence && equal(proved[i].key, key),
-      );
-      const own = proved.some(
-        ({ ledgerId, sequence }) => ledgerId === (asked.ledger ?? first.ledger_id) && sequence === asked.sequence,
-      );
-      if (!same || !own || proved.length !== count) {
-        throw new Mismatch("the server shows other writes than the transaction has made");
-      }
-      saved = bundle.json;
-      return {
-        state: "proved",
-        label: "Nothing is missing",
-        checked: [`The transaction has made exactly ${counted(count, "write")}, all or none.`],
-      };
-    });
-
+  /** @type {(skip: number) => Promise<Revision[]>} */
+  const listedFrom = async (skip) =>
+    bundle
+      ? bundle.writes
+          .slice(skip, skip + SHOWN_AT_ONCE)
+          .map((write) => ({ ...write, ledger: write.ledgerId, author: "" }))
+      : (skip === 0 ? first : await batchAt(page, place, skip)).entries.map((one) =>
+          named(revisionOf(one, place.ledger)),
+        );
   const showMore = async () => {
-    const goal = Math.min(count, writes.length + SHOWN_AT_ONCE);
-    for (let part = 0; part < batches.length && writes.length < goal; part++) {
-      if (skips[part] < batches[part].count) {
-        const { entries, ledger_id: ledger } =
-          skips[part] === 0 ? batches[part] : await batchAt(page, places[part], skips[part]);
-        const listed = entries.slice(0, goal - writes.length).map((entry) => named(revisionOf(entry, { ledger })));
-        const revisions = await Promise.all(listed.map((revision) => inTurn(() => withValue(page, revision))));
-        writes.push(...revisions.map((revision) => ({ revision, check: checkRevision(page, revision) })));
-        skips[part] += revisions.length;
-      }
-    }
-    const whole =
-      id !== null && parts
-        ? bundled(
-            id,
-            writes.map(({ revision }) => revision),
-          )
-        : notComplete(page, "Whether these are all writes of the batch.");
+    const listed = await listedFrom(writes.length);
+    writes.push(
+      ...(await Promise.all(listed.map((one) => proveListed(page, one, { showsValue: user.reads(one.table) })))),
+    );
+    const all = `The transaction has made exactly ${counted(count, "write")}, all or none.`;
     check = checkList(
       page,
       writes.map((write) => write.check),
-      [whole],
+      bundle
+        ? { state: "proved", label: "Nothing is missing", checked: [all] }
+        : notComplete("Whether these writes are one batch, and all of it."),
     );
   };
   await showMore();
@@ -135,11 +88,11 @@ export async function open(page) {
   const opening = writes[0]?.revision;
   const below =
     opening && html`<span>${counted(count, "write")} ${byAuthor(opening)} on ${time(opening.timestamp ?? 0)}</span>`;
-  const partial = first.withheld || (id !== null && !parts);
+  const partial = !bundle && (first.withheld || id !== null);
   return () => html`${heading(id === null ? "Written together" : "Transaction", {
     above: [["Tables", address("tables")]],
     below,
-    actions: saved && saveButton("Save its proof", "transaction.json", () => [String(saved)]),
+    actions: bundle && saveButton("Save its proof", "transaction.json", () => [bundle.json]),
   })}
     ${partial ? notice("info", "There may be more writes, which your role does not include. An auditor sees all.") : nothing}
     <section class="card" aria-labelledby="writes">
@@ -148,7 +101,7 @@ export async function open(page) {
         ${writes.map(
           ({ revision, check: own }) => html`<li>
             <span class="dot">${icon(revision.deleted ? "cross" : "pen")}</span>
-            <div class="happening">
+            <div class="event">
               <div class="title">
                 <h3><a href=${recordAddress(revision)}>${stored(revision.key)}</a></h3>
                 <span class="row soft">
@@ -156,7 +109,7 @@ export async function open(page) {
                 </span>
               </div>
               ${revision.value ? fieldsView(revision.value) : nothing}
-              ${revision.value === null && !revision.deleted ? html`<p class="soft">This value was erased.</p>` : nothing}
+              ${revision.value === null && !revision.deleted ? html`<p class="soft">This value ${revision.withheld ? "is withheld" : "was erased"}.</p>` : nothing}
             </div>
           </li>`,
         )}

@@ -2,10 +2,10 @@
 // and remembers checkpoints only until the page is closed.
 
 import { UnprovedError } from "./client/index.js";
-import { checkSignatures, ledgerOf, parseCheckpoint, parseSigners } from "./client/verifier/checkpoint.js";
+import { checkSignatures, keyText, ledgerOf, parseCheckpoint, parseSigners } from "./client/verifier/checkpoint.js";
 import { fingerprintOf } from "./client/verifier/evidence.js";
 import { keysIn } from "./client/verifier/saved.js";
-import { connect } from "./server.js";
+import { connect, SEARCH_TIMEOUT } from "./server.js";
 import { storedLogin } from "./session.js";
 
 /**
@@ -94,16 +94,37 @@ export function unpin() {
   seen.clear();
 }
 
+/** @type {{listed: string, keys: string} | undefined} The members are asked to cosign only when their keys change. */
+let served;
+
 /**
- * The keys of all ledgers, as the server gives them.
+ * The keys that have signed a cosigned checkpoint of each ledger. The server's list alone adds no key.
  *
  * @param {BlockDb} db
  * @param {AbortSignal} signal
  */
 export async function servedKeys(db, signal) {
-  /** @type {{checkpoints: {vkeys: string[]}[]}} */
-  const served = await db.request("ledger/checkpoints", { signal });
-  return served.checkpoints.flatMap(({ vkeys }) => vkeys.map((key) => key + "\n")).join("");
+  /** @type {(cosigned: boolean) => Promise<{checkpoints: {checkpoint: string, vkeys: string[]}[]}>} */
+  const ask = (cosigned) => db.request("ledger/checkpoints", { query: { cosigned }, signal });
+  const listed = JSON.stringify((await ask(false)).checkpoints.map(({ vkeys }) => vkeys));
+  if (served?.listed !== listed) {
+    let keys = "";
+    for (const { checkpoint: note, vkeys } of (await ask(true)).checkpoints) {
+      const checkpoint = parseCheckpoint(note);
+      const all = await parseSigners(vkeys.map((key) => [key]));
+      await checkSignatures(checkpoint, all, 1);
+      const signers = all
+        .flat()
+        .filter((key) =>
+          checkpoint.signatures.some(
+            ({ name, id }) => name === checkpoint.origin && name === key.name && id === key.id,
+          ),
+        );
+      keys += signers.map((key) => keyText(key) + "\n").join("");
+    }
+    served = { listed, keys };
+  }
+  return served.keys;
 }
 
 /** @type {{made: string, trust: Trust} | undefined} The clients have learned the layout of the shards, so pages share them. */
@@ -124,7 +145,9 @@ export async function openTrust(db, signal) {
   const keys = pinnedKeys() ?? (await servedKeys(db, signal));
   const made = JSON.stringify([keys, pinned, storedLogin()?.token]);
   if (last?.made !== made) {
-    const [receipts, states] = [connect({ keys, checkpoints }), connect({ keys, checkpoints, proved: true })];
+    const [receipts, states] = [false, true].map((proved) =>
+      connect({ keys, checkpoints, proved, timeout: SEARCH_TIMEOUT }),
+    );
     last = { made, trust: { receipts, states, keys, fingerprints: await fingerprintsOf(keys), pinned } };
   }
   return last.trust;

@@ -2,8 +2,10 @@ package io.blockdb.cli;
 
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.proofs.VerifiedWrite;
 import java.io.IOException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** {@code begin}: begin a transaction, in interactive mode. */
 @Command(
@@ -22,9 +24,12 @@ import picocli.CommandLine.Command;
             "  commit"
         })
 public final class BeginCommand extends BaseCommand {
+    @Mixin
+    private VerifiedWrite verified;
+
     @Override
     public Integer call() throws IOException {
-        SessionTransaction.begin(session());
+        SessionTransaction.begin(session(), verified);
         out().line("Transaction begun");
         return ExitCode.DONE;
     }

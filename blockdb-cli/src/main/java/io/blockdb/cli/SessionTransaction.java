@@ -3,6 +3,7 @@ package io.blockdb.cli;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.TransactionDatabaseProvider;
 import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.proofs.VerifiedWrite;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
 import io.blockdb.text.UsageException;
@@ -18,7 +19,7 @@ final class SessionTransaction {
     }
 
     /** @throws UsageException if the session has an open transaction, or if there is no session */
-    static void begin(CliSession session) throws IOException {
+    static void begin(CliSession session, VerifiedWrite verified) throws IOException {
         DatabaseProvider source = session.shared();
         if (source == null) {
             throw new UsageException(
@@ -28,7 +29,7 @@ final class SessionTransaction {
         if (isOpen(session)) {
             throw new UsageException("a transaction is open already: commit or rollback ends it");
         }
-        session.share(TransactionDatabaseProvider.begin(source));
+        session.share(TransactionDatabaseProvider.begin(source, db -> verified.begin(session, db)));
     }
 
     /**

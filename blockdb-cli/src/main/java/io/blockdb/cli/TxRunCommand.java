@@ -3,6 +3,7 @@ package io.blockdb.cli;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.proofs.VerifiedWrite;
 import io.blockdb.io.UserPath;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code tx run}: runs the commands of a file in a transaction, and commits it at the end. */
@@ -29,6 +31,9 @@ final class TxRunCommand extends BaseCommand {
     @Parameters(paramLabel = "FILE", description = "The script; - reads it from standard input.")
     private String file = "";
 
+    @Mixin
+    private VerifiedWrite verified;
+
     @Override
     public Integer call() throws IOException {
         CliSession session = session();
@@ -45,7 +50,7 @@ final class TxRunCommand extends BaseCommand {
 
     private int run(CliSession session, InputStream script) throws IOException {
         return SharedDatabaseProvider.share(root(), session, false, source -> {
-            SessionTransaction.begin(session);
+            SessionTransaction.begin(session, verified);
             int failed = new StatementLoop(session, new PipedLines(script)).run(true);
             if (failed != ExitCode.DONE) {
                 messages().note("nothing was written");

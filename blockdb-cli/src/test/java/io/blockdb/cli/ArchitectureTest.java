@@ -60,6 +60,8 @@ class ArchitectureTest {
                 "io.blockdb.bucket",
                 "io.blockdb.client",
                 "io.blockdb.client.wire",
+                "io.blockdb.client.trust",
+                "io.blockdb.proof.evidence",
                 "picocli..",
                 "org.jline..",
                 "com.fasterxml.jackson.core..",

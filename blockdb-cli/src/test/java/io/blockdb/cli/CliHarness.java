@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ExitCode;
@@ -31,7 +32,14 @@ final class CliHarness {
             return new String(outBytes, StandardCharsets.UTF_8);
         }
 
-        /** Asserts that the command succeeded and printed nothing on standard error. Returns standard output. */
+        /** Asserts that the command succeeded with only a verdict as its message, and returns its output. */
+        String proved() {
+            assertTrue(err.matches("✓ .*\n(  Signed by: .*\n)+(  .*\n)*"), err);
+            assertEquals(ExitCode.DONE, exit);
+            return out();
+        }
+
+        /** Asserts that the command succeeded without a message, and returns its output. */
         String done() {
             assertEquals("", err);
             assertEquals(ExitCode.DONE, exit);

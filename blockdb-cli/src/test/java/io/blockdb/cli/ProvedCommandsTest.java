@@ -60,7 +60,7 @@ class ProvedCommandsTest {
         run("put 04/1 old").done();
         run("put 04/1 new").done();
         run("delete 03/0").done();
-        says(ExitCode.NO, "table alter pay --proved", "get 04/1 --proved");
+        says(ExitCode.COULD_NOT, "table alter pay --proved", "get 04/1 --proved");
         cli.run("table", "alter", "pay", "--proved").done();
         keys = cli.run("key").done();
     }
@@ -85,6 +85,10 @@ class ProvedCommandsTest {
                 says(ExitCode.DONE, "block " + height, "get 04/1 --proof FILE --at " + height)
                         .out());
         says(ExitCode.DONE, "old", "check-state FILE --key VKEY --get 04/1 --at " + height);
+        assertEquals("old\n", run("get 04/1 --verified --at " + height).proved());
+        says(ExitCode.USAGE, "no block 9999", "get 04/1 --verified --at 9999");
+        says(ExitCode.USAGE, "", "get 04/1 --proved --at 2999-01-01");
+        says(ExitCode.DONE, "2 rows", "history 04/1 --verified");
         says(ExitCode.NO, "not valid", "check-state FILE --key VKEY --get 04/1");
         String all = String.format(Locale.ROOT, "These are all %,d keys that begin with 03/", count - 1);
         assertEquals(
@@ -94,6 +98,15 @@ class ProvedCommandsTest {
                         .lines()
                         .count());
         says(ExitCode.DONE, all, "check-state FILE --key VKEY --prefix 03/");
+
+        run("put 09/1 a --verified").proved();
+        cli.input("{\"key\":\"09/2\",\"value\":\"b\"}\n{\"key\":\"09/3\",\"value\":\"c\"}\n");
+        run("batch - --verified").proved();
+        cli.input("delete 09/1 -t pay\nput 09/4 d -t pay\ndelete 09/2 -t pay\n");
+        cli.run("tx", "run", "-", "--verified").proved();
+        assertEquals("2\n", run("scan --prefix 09/ --verified --count").proved());
+        run("delete 09/3 --verified").proved();
+        run("delete 09/4 --verified").proved();
     }
 
     private void refusesWithoutTheLastLine(String reason) throws IOException {
@@ -122,7 +135,7 @@ class ProvedCommandsTest {
         assertEquals(
                 ExitCode.DONE,
                 run("erase 03/1 --reason asked --sequence " + sequence).exit());
-        says(ExitCode.NO, "why 1 value is missing", "get 03/1 --proved");
+        says(ExitCode.NO, "Its value was erased", "get 03/1 --proved");
 
         try (Stream<Path> files = Files.walk(cli.directory())) {
             Files.writeString(

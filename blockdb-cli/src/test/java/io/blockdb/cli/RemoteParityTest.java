@@ -141,8 +141,8 @@ class RemoteParityTest {
         remote.set("XDG_STATE_HOME", memory.toString());
         same("put", "k", "v").done();
         assertTrue(same("get", "k", "--verified").err().contains("is seen for the first time"));
-        same("get", "k", "--verified").done();
-        same("get", "k", "--verified", "--output", "json").done();
+        same("get", "k", "--verified").proved();
+        same("get", "k", "--verified", "--output", "json").proved();
         same("get", "none", "--verified");
 
         Path server;

@@ -112,15 +112,21 @@ class ShardProofsIT {
                                 "--verified",
                                 "--verifier-key",
                                 layout.firstKeys().get(0).toString())
-                        .done());
+                        .proved());
         fails(ExitCode.USAGE, "--ledger", "key", "rotate");
         String rotated = cli.run("key", "rotate", "--ledger", ledger).out().strip();
         assertTrue(rotated.contains(ledger), rotated);
-        assertEquals("zero\n", cli.run("get", key(0), "--verified").done());
+        assertEquals("zero\n", cli.run("get", key(0), "--verified").proved());
         fails(ExitCode.COULD_NOT, "--verifier-key", "get", key(1), "--verified");
         assertEquals(
                 "one\n",
-                cli.run("get", key(1), "--verified", "--verifier-key", rotated).done());
+                cli.run(
+                                "get",
+                                key(1),
+                                "--verified",
+                                "--verifier-key",
+                                layout.firstKeys().get(0) + "," + rotated)
+                        .proved());
         cli.set("HOME", temp.resolve("newcomer").toString());
         assertEquals("one\n", cli.run("get", key(1), "--verified").out());
     }

@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -50,20 +51,22 @@ final class VerifiedReadTest {
         assertEquals("1\n", first.out());
         String vkey = cli.run("key").done().strip();
         assertTrue(first.err().startsWith("Note: ledger "), first.err());
-        assertTrue(first.err().endsWith(vkey + "\n"), first.err());
-        assertEquals("1\n", cli.run("get", "a", "--verified").done());
+        assertTrue(first.err().lines().findFirst().orElseThrow().endsWith(vkey), first.err());
+        assertEquals("1\n", cli.run("get", "a", "--verified").proved());
         cli.run("put", "b", "2").done();
-        assertEquals("2\n", cli.run("get", "b", "--verified").done());
-        assertTrue(cli.run("get", "b", "--verified", "-o", "json").done().contains("\"height\":2,"));
+        assertEquals("2\n", cli.run("get", "b", "--verified").proved());
+        assertTrue(cli.run("get", "b", "--verified", "-o", "json").proved().contains("\"height\":2,"));
         assertEquals(
                 cli.run("get", "b", "-o", "json").done(),
-                cli.run("get", "b", "--verified", "-o", "json").done());
-        cli.run("get", "nope", "--verified").failed(1, "Key not found");
+                cli.run("get", "b", "--verified", "-o", "json").proved());
+        CliHarness.Result absent = cli.run("get", "nope", "--verified");
+        assertEquals(1, absent.exit());
+        assertTrue(absent.err().matches("(?s)Key not found\n.*the server's word.\n"), absent.err());
         try (Stream<Path> files = Files.list(temp.resolve("blockdb").resolve("ledgers"))) {
             List<String> names = files.map(file -> file.getFileName().toString().replaceAll("^[0-9a-f]{32}", "ID"))
                     .sorted()
                     .toList();
-            assertEquals(List.of("ID.checkpoint", "ID.checkpoint.lock", "ID.keys"), names);
+            assertEquals(List.of("ID.checkpoint", "ID.checkpoint.lock", "ID.keys", "ID.shown"), names);
         }
     }
 
@@ -71,7 +74,7 @@ final class VerifiedReadTest {
     void givenKeyIsNotTrustedOnFirstUse() {
         String vkey = cli.run("key").done().strip();
         assertEquals(
-                "1\n", cli.run("get", "a", "--verified", "--verifier-key", vkey).done());
+                "1\n", cli.run("get", "a", "--verified", "--verifier-key", vkey).proved());
         CliHarness other = new CliHarness(temp.resolve("other")).set("XDG_STATE_HOME", temp.toString());
         other.run("put", "a", "1").done();
         assertEquals(
@@ -81,6 +84,35 @@ final class VerifiedReadTest {
         CliHarness.Result foreign = other.run("get", "a", "--verified", "--verifier-key", vkey);
         assertEquals(3, foreign.exit());
         assertEquals("", foreign.out());
+    }
+
+    private Path keyFile(String vkey) {
+        return temp.resolve("blockdb/ledgers/" + vkey.replaceFirst(".*?/([0-9a-f]{32})\\+.*", "$1") + ".keys");
+    }
+
+    @Test
+    void onlySignersAreTrustedAtFirstAndNamedKeysReplaceThem() throws IOException {
+        String old = cli.run("key").done().strip();
+        String rotated = cli.run("key", "rotate").out().strip();
+        cli.run("put", "b", "2").done();
+        assertFalse(cli.run("get", "b", "--verified").err().contains(old));
+        assertEquals(List.of(rotated), Files.readAllLines(keyFile(old)));
+        assertEquals(3, cli.run("get", "b", "--verified", "--verifier-key", old).exit());
+        assertEquals(List.of(rotated), Files.readAllLines(keyFile(old)));
+        cli.run("get", "b", "--verified", "--verifier-key", old + "," + rotated).proved();
+        cli.run("get", "b", "--verified", "--verifier-key", rotated).proved();
+        assertEquals(List.of(rotated), Files.readAllLines(keyFile(old)));
+    }
+
+    @Test
+    void theKeysOfAnEarlierReleaseAreShownOnce() throws IOException {
+        String old = cli.run("key").done().strip();
+        String rotated = cli.run("key", "rotate").out().strip();
+        Files.createDirectories(keyFile(old).getParent());
+        Files.write(keyFile(old), List.of(old, rotated));
+        String shown = cli.run("get", "a", "--verified").err();
+        assertTrue(shown.contains("gives you: " + old) && shown.contains("gives you: " + rotated), shown);
+        cli.run("get", "a", "--verified").proved();
     }
 
     @Test

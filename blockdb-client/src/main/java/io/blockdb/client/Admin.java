@@ -5,6 +5,7 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
@@ -26,6 +27,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Admin {
     private final OperationRunner runner;
-    private final ProofFetcher proofs;
     private final @Nullable LedgerId ledger;
 
     /**
@@ -57,9 +58,8 @@ public final class Admin {
     }
 
     /** @param ledger the ledger that the client's keys belong to, or null */
-    Admin(OperationRunner runner, ProofFetcher proofs, @Nullable LedgerId ledger) {
+    Admin(OperationRunner runner, @Nullable LedgerId ledger) {
         this.runner = runner;
-        this.proofs = proofs;
         this.ledger = ledger;
     }
 
@@ -145,7 +145,7 @@ public final class Admin {
 
     /** The erasures of all ledgers, or only those whose bytes are not gone yet. */
     public List<Erasure> erasures(boolean pendingOnly) {
-        return proofs.ofEachLedger(id -> AdminCalls.erasures(pendingOnly).in(id));
+        return ofEachLedger(id -> AdminCalls.erasures(pendingOnly).in(id));
     }
 
     /**
@@ -230,7 +230,7 @@ public final class Admin {
 
     /** The keys that sign or have signed, of all ledgers. */
     public List<LedgerKey> signingKeys() {
-        return proofs.ofEachLedger(id -> new ProofCalls(id, false).keys());
+        return ofEachLedger(id -> new ProofCalls(id, false).keys());
     }
 
     /**
@@ -289,5 +289,14 @@ public final class Admin {
      */
     public void removeMember(String node, Duration longest) {
         ResponseFields unused = runner.call(AdminCalls.removeMember(node).within(longest));
+    }
+
+    /** Asks each ledger for a list, and joins the lists. */
+    private <T> List<T> ofEachLedger(Function<@Nullable LedgerId, ApiCall<List<T>>> question) {
+        return runner.call(ProofCalls.USUAL.layout())
+                .map(receipt -> TrustedDatabase.layout(receipt).ledgers().stream()
+                        .flatMap(each -> runner.call(question.apply(each)).stream())
+                        .toList())
+                .orElseGet(() -> runner.call(question.apply(null)));
     }
 }

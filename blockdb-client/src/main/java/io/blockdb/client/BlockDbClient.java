@@ -2,6 +2,9 @@ package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.client.trust.HttpProofs;
+import io.blockdb.client.trust.ReceiptRead;
+import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiProblem;
@@ -18,6 +21,7 @@ import io.blockdb.proof.Demands;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import java.time.Duration;
@@ -25,6 +29,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -40,10 +45,9 @@ import org.jspecify.annotations.Nullable;
  * {@link BlockDbClientBuilder#retryFor} allows, with another server if there are several. No write happens twice. If a
  * write may have been carried out but no answer confirms it, the call fails with {@link OutcomeUnknownException}.
  *
- * <p><b>Proofs.</b> With the ledger's verifier keys, {@link #receipt(Key)}, {@link #getVerified} and
- * {@link #checkpoint} check what the server returns, and remember the newest checkpoint. A checkpoint that does not
- * continue the remembered one is rejected, whoever signed it: {@link LedgerConflictException} carries both. The reads
- * of {@link #proved} also prove that nothing is missing. The results of all other methods are not proved.
+ * <p><b>Proofs.</b> With the ledger's verifier keys, {@link #verified}, {@link #proved} and the methods that follow them
+ * check what the server returns, and remember the newest checkpoint. One that does not continue it is rejected, whoever
+ * signed it: {@link LedgerConflictException} carries both. The results of all other methods are not proved.
  *
  * <p><b>Errors</b> are {@link BlockDbClientException}s, which are unchecked. Futures fail with the same exceptions. An
  * interrupt ends a waiting call, and the thread's interrupt flag stays set.
@@ -55,17 +59,18 @@ public final class BlockDbClient implements AutoCloseable {
     private final OperationRunner runner;
     private final Admin admin;
     private final ClientWrites writes;
-    private final ProofFetcher proofs;
+    private final CheckpointStore store;
     private final @Nullable TrustedDatabase trusted;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
     BlockDbClient(OperationRunner runner, @Nullable Keyring keys, CheckpointStore store) {
-        LedgerId ledger = keys == null ? null : keys.ledgers().get(0);
         this.runner = runner;
-        this.proofs = new ProofFetcher(runner, false);
-        this.trusted = keys == null ? null : new TrustedDatabase(keys, store, proofs);
-        this.writes = new ClientWrites(runner, ledger, trusted);
-        this.admin = new Admin(runner, proofs, ledger);
+        this.store = store;
+        this.trusted = keys == null
+                ? null
+                : new TrustedDatabase(keys, store, store::ofLedger, new HttpProofs(runner::call, false));
+        this.writes = new ClientWrites(runner, keys, trusted);
+        this.admin = new Admin(runner, keys == null ? null : keys.ledgers().get(0));
     }
 
     /**
@@ -235,9 +240,9 @@ public final class BlockDbClient implements AutoCloseable {
                 .orEmpty(ErrorCode.NOT_FOUND);
         return operation -> operation
                 .send(call)
-                .thenCompose(found -> found.isEmpty() || trusted == null
+                .thenCompose(found -> found.isEmpty()
                         ? CompletableFuture.completedFuture(found)
-                        : trusted.checkRelated(found.get().getKey()).thenApply(related -> found))
+                        : writes.checkRelated(found.get().getKey()).thenApply(related -> found))
                 .thenApply(found -> found.map(Map.Entry::getValue));
     }
 
@@ -331,7 +336,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @param longest how long it may take
      */
     public VerifyResult verify(Duration longest) {
-        Checkpoint remembered = trusted == null ? null : trusted.remembered();
+        Checkpoint remembered = trusted == null ? null : TrustedLedger.load(store);
         return runner.call(
                 AdminCalls.verify(VerifyScope.ALL, remembered).within(longest).map(ResultConverter::verified));
     }
@@ -411,6 +416,15 @@ public final class BlockDbClient implements AutoCloseable {
     // ---- Proving
 
     /**
+     * The writes and reads whose results come from evidence alone.
+     *
+     * @throws IllegalStateException if the client has no verifier keys
+     */
+    public VerifiedCalls verified() {
+        return new VerifiedCalls(runner, writes, trusted(), InstantSource.system());
+    }
+
+    /**
      * The reads of proved tables. Each of them proves that nothing is missing, or throws.
      *
      * @throws IllegalStateException if the client has no verifier keys
@@ -439,12 +453,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws IllegalStateException if the client has no verifier keys
      */
     public Optional<ProvedReceipt> receipt(Key key) {
-        return trusted().receipt(key, null);
+        return Optional.ofNullable(trusted().receipt(key.tableName(), key.bytes(), null));
     }
 
     /** Like {@link #receipt(Key)}, for the key's entry with the given sequence number. */
     public Optional<ProvedReceipt> receipt(Key key, long sequence) {
-        return trusted().receipt(key, sequence);
+        return Optional.ofNullable(trusted().receipt(key.tableName(), key.bytes(), sequence));
     }
 
     /**
@@ -463,30 +477,24 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** Like {@link #receipt(long)}, in one ledger, such as {@link Commit#ledgerId}. */
     public ProvedReceipt receipt(LedgerId ledger, long sequence) {
-        return trusted()
-                .receipt(ledger, sequence)
+        return Optional.ofNullable(trusted().receipt(ledger, sequence))
                 .orElseThrow(() -> new RefusedException(ApiProblem.of(404, "NotFound", "no entry " + sequence)));
     }
 
     /**
-     * The newest value of a key, with a checked proof. Empty if the key was deleted, or if the server says that it was
-     * never written. The entry says when it expires. That it is the newest one is not proved: the server says so, as of
-     * the checkpoint.
+     * Like {@link VerifiedCalls#get(Key)}, without the verdict. Empty if the key is deleted, expired or, as the server
+     * says, never written. That the entry is the newest one is not proved.
      *
-     * @throws UnprovedException as for {@link #receipt(Key)}; also if the value is withheld because it was erased or
-     *     the caller may not read it
+     * @throws UnprovedException as for {@link #receipt(Key)}; also if the value is erased or withheld, as its state says
      */
     public Optional<ProvedEntry> getVerified(Key key) {
-        Optional<ProvedReceipt> proved = receipt(key);
-        if (proved.isPresent()
-                && !proved.get().entry().deletion()
-                && proved.get().entry().value() == null) {
-            throw new UnprovedException(
-                    "the receipt proves the entry of " + key + " but withholds its value",
-                    proved.get().receipt().toJson(),
-                    null);
-        }
-        return proved.map(ProvedReceipt::entry).filter(entry -> !entry.deletion());
+        var read = new ReceiptRead(trusted(), StateQuestion.key(key.tableName(), key.bytes()), AsOf.NOW, Instant.now());
+        return read.first().map(row -> {
+            if (row.value() == null) {
+                throw UnprovedException.withoutValue(row.state(), read.evidence());
+            }
+            return Objects.requireNonNull(read.receipt()).entry();
+        });
     }
 
     /**
@@ -514,7 +522,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws LedgerConflictException if its checkpoint and the remembered one are not of one history
      */
     public ProvedReceipt endorsed(ProvedReceipt receipt, Demands demands) {
-        return trusted().endorsed(receipt, demands);
+        return trusted().endorsed(receipt, demands, runner::call);
     }
 
     /**
@@ -538,7 +546,8 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** The newest checkpoint that this client has trusted; null if there was none yet. */
     public @Nullable Checkpoint rememberedCheckpoint() {
-        return trusted().remembered();
+        TrustedDatabase unused = trusted();
+        return TrustedLedger.load(store);
     }
 
     /** Like {@link #rememberedCheckpoint()}, for the ledger of any shard. */
@@ -558,7 +567,7 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** Like {@link #consistency(long, long)}, for the ledger of any shard. */
     public GrowthProof consistency(LedgerId ledger, long from, long to) {
-        return runner.call(proofs.of(ledger).consistency(from, to));
+        return runner.call(new ProofCalls(ledger, false).consistency(from, to));
     }
 
     /**

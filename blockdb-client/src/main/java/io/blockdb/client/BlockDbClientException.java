@@ -1,5 +1,9 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Internal;
+import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.CallException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,5 +33,27 @@ public abstract sealed class BlockDbClientException extends RuntimeException
 
     BlockDbClientException(String message, @Nullable Throwable cause) {
         super(message, cause);
+    }
+
+    /**
+     * The exception for a call that has failed.
+     *
+     * @hidden
+     */
+    @Internal
+    public static BlockDbClientException of(CallException failure) {
+        ApiProblem problem = failure.problem();
+        String message = String.valueOf(failure.getMessage());
+        BlockDbClientException reason = switch (failure.kind()) {
+            case UNUSABLE, NOT_SENT, UNANSWERED -> new UnreachableException(message, failure.getCause());
+            case REFUSED -> new RefusedException(Objects.requireNonNull(problem));
+            case MALFORMED ->
+                new MalformedAnswerException(
+                        problem != null && problem.status() >= 300
+                                ? message + ": a redirect is not followed; give the client its target"
+                                : message,
+                        failure.getCause());
+        };
+        return failure.isInDoubt() ? OutcomeUnknownException.of(failure.request(), reason) : reason;
     }
 }

@@ -1,14 +1,17 @@
 package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.CancellableOperation;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.IdempotentWriter;
+import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.client.wire.Write;
 import io.blockdb.db.TableInfo;
+import io.blockdb.proof.Keyring;
 import io.blockdb.service.Task;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,22 +25,51 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientWrites {
     private final OperationRunner runner;
+    private final @Nullable Keyring keys;
     private final @Nullable LedgerId ledger;
     private final @Nullable TrustedDatabase trusted;
     private final IdempotentWriter writer = new IdempotentWriter();
 
-    /** @param ledger the ledger to write to; null for whichever the server has */
-    ClientWrites(OperationRunner runner, @Nullable LedgerId ledger, @Nullable TrustedDatabase trusted) {
+    /** The ledgers whose answers without a proof are accepted. */
+    private volatile List<LedgerId> related;
+
+    /** Keys and their database are both null if the client may write to whichever database the server has. */
+    ClientWrites(OperationRunner runner, @Nullable Keyring keys, @Nullable TrustedDatabase trusted) {
         this.runner = runner;
-        this.ledger = ledger;
+        this.keys = keys;
+        this.ledger = keys == null ? null : keys.ledgers().get(0);
+        this.related = keys == null ? List.of() : keys.ledgers();
         this.trusted = trusted;
     }
 
     Function<CancellableOperation, CompletableFuture<Commit>> of(Batch batch, boolean asBatch) {
-        List<Write> writes = batch.writes();
+        return unchecked(batch.writes(), asBatch, batch.idempotencyKey())
+                .andThen(sent -> sent.thenCompose(this::checked));
+    }
+
+    /** A write whose answer has no effect on what the client knows. */
+    Function<CancellableOperation, CompletableFuture<Commit>> unchecked(
+            List<Write> writes, boolean asBatch, @Nullable String idempotencyKey) {
         ApiCall<Commit> call = IdempotentWriter.call(writes, asBatch).in(ledger).map(ResultConverter::commit);
-        return operation ->
-                writer.send(operation, call, writes, batch.idempotencyKey()).thenCompose(this::checked);
+        return operation -> writer.send(operation, call, writes, idempotencyKey);
+    }
+
+    /** Fails if an answer comes from another database. This finds mistakes, not lies, and blocks no thread. */
+    CompletableFuture<?> checkRelated(LedgerId answered) {
+        Keyring given = keys;
+        if (given == null || related.contains(answered)) {
+            return CompletableFuture.completedFuture(answered);
+        }
+        return runner.start(operation -> operation.send(ProofCalls.USUAL.layout()))
+                .thenAccept(receipt -> {
+                    List<LedgerId> named = receipt.map(
+                                    each -> TrustedDatabase.layout(each).ledgers())
+                            .orElse(List.of());
+                    if (!named.contains(answered) || !named.containsAll(given.ledgers())) {
+                        throw TrustedDatabase.anotherDatabase("the server's ledger is " + answered, given);
+                    }
+                    related = named;
+                });
     }
 
     /** The write is done, so it does not fail because a further question about its ledger gets no answer. */
@@ -46,7 +78,7 @@ final class ClientWrites {
             return CompletableFuture.completedFuture(commit);
         }
         trusted.wrote(commit);
-        return trusted.checkRelated(commit.ledgerId()).handle((related, failure) -> {
+        return checkRelated(commit.ledgerId()).handle((unused, failure) -> {
             if (failure != null && Task.cause(failure) instanceof UnprovedException foreign) {
                 throw foreign;
             }

@@ -104,11 +104,16 @@ record HttpTransport(
         // The JDK has no separate exception for an answer that is not TLS.
         boolean plain = cause instanceof SSLException
                 && String.valueOf(cause.getMessage()).contains("nrecognized SSL message");
-        CallException.Kind kind = plain || cause instanceof SSLHandshakeException
-                ? CallException.Kind.UNUSABLE
-                : cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException
-                        ? CallException.Kind.NOT_SENT
-                        : CallException.Kind.UNANSWERED;
+        // Nor has it one for a connection that ends during the handshake.
+        boolean cut = cause instanceof SSLHandshakeException
+                && String.valueOf(cause.getMessage()).startsWith("Remote host");
+        CallException.Kind kind = cut
+                ? CallException.Kind.NOT_SENT
+                : plain || cause instanceof SSLHandshakeException
+                        ? CallException.Kind.UNUSABLE
+                        : cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException
+                                ? CallException.Kind.NOT_SENT
+                                : CallException.Kind.UNANSWERED;
         String what = cause instanceof TimeoutException
                 ? "no answer within " + longest.toMillis() + " ms"
                 : plain

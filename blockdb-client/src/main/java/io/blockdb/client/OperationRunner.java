@@ -2,7 +2,6 @@ package io.blockdb.client;
 
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiConnection;
-import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.CancellableOperation;
@@ -12,7 +11,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -61,7 +59,8 @@ final class OperationRunner {
                 result.complete(value);
             } else {
                 Throwable cause = Task.cause(failure);
-                result.completeExceptionally(cause instanceof CallException failed ? translated(failed) : cause);
+                result.completeExceptionally(
+                        cause instanceof CallException failed ? BlockDbClientException.of(failed) : cause);
             }
         });
         underWay.put(running, result);
@@ -118,22 +117,6 @@ final class OperationRunner {
         ApiRequest write = running.write();
         UnreachableException abandoned = new UnreachableException(why, cause);
         return write == null ? abandoned : OutcomeUnknownException.of(write, abandoned);
-    }
-
-    private static BlockDbClientException translated(CallException failure) {
-        ApiProblem problem = failure.problem();
-        String message = String.valueOf(failure.getMessage());
-        BlockDbClientException reason = switch (failure.kind()) {
-            case UNUSABLE, NOT_SENT, UNANSWERED -> new UnreachableException(message, failure.getCause());
-            case REFUSED -> new RefusedException(Objects.requireNonNull(problem));
-            case MALFORMED ->
-                new MalformedAnswerException(
-                        problem != null && problem.status() >= 300
-                                ? message + ": a redirect is not followed; give the client its target"
-                                : message,
-                        failure.getCause());
-        };
-        return failure.isInDoubt() ? OutcomeUnknownException.of(failure.request(), reason) : reason;
     }
 
     boolean isClosed() {

@@ -1,11 +1,15 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Internal;
 import io.blockdb.client.wire.ApiRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
  * It is not known whether a write was carried out. It was sent, but no valid answer arrived, even after all retries
- * that were safe. Repeating the same call is safe in write-once tables. Elsewhere it is safe for 24 hours with the same
+ * that were safe. Or it is a verified write that the server has confirmed, and its check has failed with the cause of
+ * this exception.
+ *
+ * <p>Repeating the same call is safe in write-once tables. Elsewhere it is safe for 24 hours with the same
  * {@link #idempotencyKey}, given to {@link Batch#idempotencyKey(String)}, and the same operations: the server then
  * answers a write that was carried out with its commit, and does not repeat it.
  */
@@ -30,6 +34,20 @@ public final class OutcomeUnknownException extends BlockDbClientException {
                 "it is not known whether " + call + " was carried out; " + repeat + ". Last failure: "
                         + cause.getMessage(),
                 call.idempotencyKey(),
+                cause);
+    }
+
+    /**
+     * The exception for a write that the server has confirmed and not proved.
+     *
+     * @hidden
+     */
+    @Internal
+    public static OutcomeUnknownException unproved(String write, @Nullable String idempotencyKey, Throwable cause) {
+        return new OutcomeUnknownException(
+                write + " was perhaps carried out, but is not proved: " + cause.getMessage()
+                        + ". Do not repeat it under another id before you have checked the current state",
+                idempotencyKey,
                 cause);
     }
 

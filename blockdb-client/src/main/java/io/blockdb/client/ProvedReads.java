@@ -1,28 +1,21 @@
 package io.blockdb.client;
 
-import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
-import io.blockdb.db.ProvedTables;
-import io.blockdb.proof.ProofException;
+import io.blockdb.client.trust.StatePager;
+import io.blockdb.client.trust.StateRead;
+import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.proof.ProvedRevision;
-import io.blockdb.proof.StatePages;
 import io.blockdb.proof.StateQuestion;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.Iterator;
-import java.util.NoSuchElementException;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /**
  * Reads of proved tables. Each proves that nothing is missing, and is at least as new as this client's last write and
  * its remembered checkpoint. None falls back to a plain read or a receipt: a table that is not proved gives a {@link
  * RefusedException}, and an answer that is not proved an {@link UnprovedException}.
  *
- * <p>A revision's value is null if it was erased or the caller may not read it. Expiry is judged by this machine's
+ * <p>A revision's value is null if it was erased or is withheld; its state says which. Expiry is judged by this machine's
  * clock. Lists are fetched page by page, and are complete only when their iterator has ended without an exception.
  *
  * <p>Threading: any thread; an iterator belongs to one.
@@ -66,81 +59,31 @@ public final class ProvedReads {
 
     /** The answer to any question, such as a range or a past state. Only a history has absent keys. */
     public Iterable<ProvedRevision> read(StateQuestion question) {
-        return () -> {
-            long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
-            Iterator<ProvedPage> pages = new Pages(question);
-            return new Iterator<>() {
-                private final Deque<ProvedRevision> page = new ArrayDeque<>();
-
-                @Override
-                public boolean hasNext() {
-                    while (page.isEmpty() && pages.hasNext()) {
-                        pages.next().state().revisions().stream()
-                                .filter(each -> question.kind() == StateQuestion.Kind.HISTORY || each.existsAt(now))
-                                .forEach(page::add);
-                    }
-                    return !page.isEmpty();
-                }
-
-                @Override
-                public ProvedRevision next() {
-                    if (!hasNext()) {
-                        throw new NoSuchElementException();
-                    }
-                    return page.remove();
-                }
-            };
-        };
+        return () -> new StateRead(trusted, question, AsOf.NOW, clock.instant(), null).iterator();
     }
 
-    /** The pages of an answer with their evidence, for those who keep it. */
+    /**
+     * The answer to any question at any moment, with its verdict.
+     *
+     * @throws UnprovedException also if the question is about one value, and that is withheld
+     * @throws RefusedException also if the server lacks the moment ({@link RefusedException#isMissingMoment})
+     * @throws IllegalArgumentException if the heights do not fit the shards
+     */
+    public Answer answer(StateQuestion question, AsOf asOf) {
+        return new StateRead(trusted, question, asOf, clock.instant(), null).begin();
+    }
+
+    /**
+     * Like {@link #answer(StateQuestion, AsOf)}, and keeps the evidence.
+     *
+     * @param file takes the lines of a file for {@code check-state}. The file is whole when the answer has ended
+     */
+    public Answer answer(StateQuestion question, AsOf asOf, Consumer<String> file) {
+        return new StateRead(trusted, question, asOf, clock.instant(), file).begin();
+    }
+
+    /** The pages of an answer with their evidence. With shards, they may have only a part of a transaction. */
     public Iterable<ProvedPage> pages(StateQuestion question) {
-        return () -> new Pages(question);
-    }
-
-    /** Asks one ledger after the other. The last page is handed out only if the answer is whole. */
-    private final class Pages implements Iterator<ProvedPage> {
-        private final StateQuestion first;
-        private final Deque<LedgerId> ledgers;
-        private final StatePages checker;
-        private @Nullable StateQuestion next;
-
-        Pages(StateQuestion first) {
-            this.first = first;
-            this.ledgers = new ArrayDeque<>(trusted.ledgersOf(first));
-            this.checker = trusted.pagesOf(first);
-            if (first.at().isPresent() && ledgers.size() > 1) {
-                throw new IllegalArgumentException("each shard has its own blocks, so a list of all cannot be at one");
-            }
-        }
-
-        @Override
-        public boolean hasNext() {
-            return !ledgers.isEmpty();
-        }
-
-        @Override
-        public ProvedPage next() {
-            if (!hasNext()) {
-                throw new NoSuchElementException();
-            }
-            ProvedPage page =
-                    trusted.page(ledgers.element(), next == null ? first : next, ProvedTables.LIMIT_MAX, checker);
-            next = page.state().nextQuestion().orElse(null);
-            if (next == null && ledgers.size() == 1) {
-                try {
-                    checker.finish();
-                } catch (ProofException e) {
-                    throw new UnprovedException(
-                            "the answer is not whole: " + e.getMessage(),
-                            page.proof().toJson(),
-                            e);
-                }
-            }
-            if (next == null) {
-                ledgers.remove();
-            }
-            return page;
-        }
+        return () -> new StatePager(trusted, question);
     }
 }

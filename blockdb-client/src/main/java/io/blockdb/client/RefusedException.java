@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Internal;
 import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.service.ErrorCode;
 import java.time.Duration;
@@ -20,6 +21,36 @@ public final class RefusedException extends BlockDbClientException {
         this.problem = problem;
     }
 
+    /**
+     * The refusal of a read at a moment that the database does not have.
+     *
+     * @hidden
+     */
+    @Internal
+    public static RefusedException missingMoment(String message) {
+        return new RefusedException(ApiProblem.missingMoment(message));
+    }
+
+    /**
+     * The refusal of a put whose key exists.
+     *
+     * @hidden
+     */
+    @Internal
+    public static RefusedException duplicateKey(String message) {
+        return new RefusedException(ApiProblem.of(409, "DuplicateKey", message));
+    }
+
+    /**
+     * What the server has said.
+     *
+     * @hidden
+     */
+    @Internal
+    public String detail() {
+        return problem.message();
+    }
+
     /** The status of the answer, 400 to 599. */
     public int status() {
         return problem.status();
@@ -36,6 +67,11 @@ public final class RefusedException extends BlockDbClientException {
     /** Whether a key of a write-once table already has another value. Most callers have to handle this case. */
     public boolean isDuplicateKey() {
         return error().equals("DuplicateKey");
+    }
+
+    /** Whether a read has asked for a time in the future, or for a block that the ledger does not have. */
+    public boolean isMissingMoment() {
+        return problem.isMissingMoment();
     }
 
     /** Whether a condition of the batch does not hold: see {@link Batch#expect}. */

@@ -1,9 +1,11 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.trust.WriteCheck;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.client.wire.TxCalls;
+import io.blockdb.client.wire.Write;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import java.time.Duration;
@@ -29,6 +31,11 @@ public final class Transaction implements AutoCloseable {
     private final Function<Commit, CompletableFuture<Commit>> check;
     private boolean open = true;
 
+    /** Null unless the commit is verified. */
+    private final @Nullable WriteCheck verified;
+
+    private @Nullable ProvedCommit proved;
+
     /** The last failure after which a new transaction may succeed, or null. */
     private @Nullable BlockDbClientException setback;
 
@@ -37,6 +44,17 @@ public final class Transaction implements AutoCloseable {
         this.runner = runner;
         this.calls = runner.call(TxCalls.begin(readOnly));
         this.check = check;
+        this.verified = null;
+    }
+
+    /** A transaction whose commit is verified. */
+    Transaction(OperationRunner runner, WriteCheck verified) {
+        String nonce = WriteCheck.newNonce();
+        this.runner = runner;
+        this.calls = runner.call(TxCalls.begin(nonce));
+        this.check = CompletableFuture::completedFuture;
+        this.verified = verified;
+        WriteCheck.requireFresh(calls.id(), nonce);
     }
 
     /** Runs work in a transaction and commits it. After a setback it does so again, until the time is over. */
@@ -120,7 +138,11 @@ public final class Transaction implements AutoCloseable {
     }
 
     private void write(Batch one) {
-        ResponseFields unused = call(calls.write(one.writes().get(0)));
+        Write write = one.writes().get(0);
+        ResponseFields unused = call(calls.write(write));
+        if (verified != null) {
+            verified.sent(write);
+        }
     }
 
     private <T> T call(ApiCall<T> call) {
@@ -152,7 +174,8 @@ public final class Transaction implements AutoCloseable {
      *
      * @return the entry of {@code _tx} that records the commit; empty if the transaction has written nothing
      * @throws RefusedException if nothing was written; see {@link RefusedException#isTransactionConflict}
-     * @throws OutcomeUnknownException if no server says how it has ended. Call this method again to ask again
+     * @throws OutcomeUnknownException if no server says how it has ended, or if a verified commit is not proved.
+     *     Call this method again to ask again
      */
     public Optional<Commit> commit() {
         checkOpen();
@@ -161,11 +184,27 @@ public final class Transaction implements AutoCloseable {
                     .thenCompose(written -> written.isEmpty()
                             ? CompletableFuture.completedFuture(Optional.<Commit>empty())
                             : check.apply(ResultConverter.commit(written.get())).thenApply(Optional::of)));
+            if (verified != null) {
+                proved = verified.transaction(id()).orElse(null);
+            }
             open = false;
             return commit;
         } catch (RefusedException e) {
             throw noted(e);
         }
+    }
+
+    /**
+     * The proved places of the writes, after the commit of a transaction of {@link VerifiedCalls#begin}. Empty if it has
+     * sent no write.
+     *
+     * @throws IllegalStateException if it is not verified, or still open
+     */
+    public Optional<ProvedCommit> proved() {
+        if (verified == null || open) {
+            throw new IllegalStateException("only the commit of a transaction from verified().begin() is proved");
+        }
+        return Optional.ofNullable(proved);
     }
 
     /**

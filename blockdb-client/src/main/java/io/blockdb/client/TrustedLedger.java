@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Internal;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ConsistencyProof;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,12 +83,23 @@ public final class TrustedLedger {
      * @throws LedgerConflictException if it does not continue the remembered one
      */
     public Checkpoint newest() {
+        return newest(0);
+    }
+
+    /**
+     * Like {@link #newest()}. It covers at least this number of blocks, unless the source says that there are fewer.
+     *
+     * @hidden
+     */
+    @Internal
+    public Checkpoint newest(long blocks) {
         Checkpoint remembered = remembered();
+        long atLeast = Math.max(blocks, remembered == null ? 0 : remembered.treeSize());
         Checkpoint received;
         try {
-            received = source.checkpoint(remembered == null ? 0 : remembered.treeSize());
+            received = source.checkpoint(atLeast);
         } catch (RefusedException e) {
-            if (remembered == null || e.status() >= 500 || AT_THE_DOOR.contains(e.status())) {
+            if (atLeast == 0 || e.status() >= 500 || AT_THE_DOOR.contains(e.status())) {
                 throw e;
             }
             // The server says that it has no checkpoint this new. Its newest one is the evidence for that.
@@ -105,29 +118,40 @@ public final class TrustedLedger {
      * @throws LedgerConflictException if its checkpoint does not continue the remembered one
      */
     public ProvedReceipt check(Receipt receipt, @Nullable Checkpoint before) {
-        Checkpoint checkpoint;
-        ProvedEntry entry;
+        ProvedEntry entry = verify(receipt);
+        trust(entry.checkpoint(), before);
+        return new ProvedReceipt(receipt, entry);
+    }
+
+    /**
+     * Checks a receipt by itself, and remembers nothing.
+     *
+     * @hidden
+     */
+    @Internal
+    public ProvedEntry verify(Receipt receipt) {
         try {
-            checkpoint = Checkpoint.parse(receipt.checkpoint());
-            checkSignatures(remembered(), checkpoint, receipt.toJson());
-            entry = ReceiptVerifier.verifyUnder(receipt, checkpoint);
+            Checkpoint checkpoint = Checkpoint.parse(receipt.checkpoint());
+            checkSignatures(checkpoint, receipt::toJson);
+            return ReceiptVerifier.verifyUnder(receipt, checkpoint);
         } catch (ProofException | MalformedException e) {
             throw new UnprovedException("the receipt is invalid: " + e.getMessage(), receipt.toJson(), e);
         }
-        trust(checkpoint, before);
-        return new ProvedReceipt(receipt, entry);
     }
 
     /**
      * Remembers a checkpoint if it continues the remembered one. An older one is accepted only if another call brought
      * the newer one after this one was requested: then the server did not answer with an outdated state. Throws in all
      * other cases.
+     *
+     * @hidden
      */
-    void trust(Checkpoint received, @Nullable Checkpoint before) {
+    @Internal
+    public void trust(Checkpoint received, @Nullable Checkpoint before) {
+        checkSignatures(received, received::note);
         Checkpoint remembered;
         do {
             remembered = remembered();
-            checkSignatures(remembered, received, received.note());
             if (remembered != null) {
                 if (remembered.treeSize() == received.treeSize()) {
                     checkRoots(remembered, received);
@@ -152,19 +176,20 @@ public final class TrustedLedger {
         }
     }
 
-    private void checkSignatures(@Nullable Checkpoint remembered, Checkpoint received, String evidence) {
+    private void checkSignatures(Checkpoint received, Supplier<String> evidence) {
         try {
             keys.verify(received);
         } catch (ProofException e) {
             // A note with one valid and one invalid signature is rejected, but the valid one may still convict its key.
+            Checkpoint remembered = remembered();
             List<VerifierKey> convicted = remembered == null ? List.of() : keys.convicted(remembered, received);
             if (remembered != null && !convicted.isEmpty()) {
                 throw conflict(LedgerConflictException.Kind.TWO_ROOTS, remembered, received, null, e);
             }
             throw new UnprovedException(
                     "the checkpoint is invalid: " + e.getMessage()
-                            + "; if the ledger's key was rotated, configure this client with the new verifier key",
-                    evidence,
+                            + "; if the ledger's key was rotated, ask its owner for the new verifier key",
+                    evidence.get(),
                     e);
         }
     }

@@ -30,6 +30,7 @@ class ArchitectureTest {
                 "javax.net.ssl..",
                 "io.blockdb.client..",
                 "io.blockdb.proof",
+                "io.blockdb.proof.evidence",
                 "io.blockdb.base",
                 "io.blockdb.access",
                 "io.blockdb.service",

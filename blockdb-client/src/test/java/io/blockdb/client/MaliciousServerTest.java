@@ -118,7 +118,9 @@ class MaliciousServerTest {
     void forgedReceipts() throws Exception {
         client.checkpoint(); // Asks for the layout, so that only receipts of the key follow.
 
-        write(5, 6, "v");
+        try (BlockDbClient other = BlockDbClient.builder(front.url()).build()) {
+            other.put(Key.of("k5"), "v5");
+        }
         Checkpoint before = remembered();
         List<Front.Mischief> forgeries = List.of(
                 // Change the value, the position of the entry, the table, and the origin of the checkpoint.

@@ -409,6 +409,29 @@ class RetryTest {
     }
 
     @Test
+    void anotherServerIsAskedWhenOneEndsTheHandshake() throws Exception {
+        answering(committed());
+        try (ServerSocket down = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+            Thread closer = new Thread(() -> {
+                while (!down.isClosed()) {
+                    try (var socket = down.accept()) {
+                        int unused = socket.getInputStream().read(new byte[65536]);
+                    } catch (IOException ended) {
+                        return;
+                    }
+                }
+            });
+            closer.start();
+            String[] urls = {"https://127.0.0.1:" + down.getLocalPort(), front.url()};
+            try (BlockDbClient waiting = builder(urls).build();
+                    BlockDbClient async = builder(urls).build()) {
+                assertEquals(7, waiting.put(Key.of("k"), "v").sequence());
+                assertEquals(7, async.putAsync(Key.of("k"), new byte[0]).get().sequence());
+            }
+        }
+    }
+
+    @Test
     void aTokenIsSentAndAskedForAgain() throws Exception {
         Deque<String> tokens = new ArrayDeque<>(List.of("old", "new"));
         front = Front.alone(

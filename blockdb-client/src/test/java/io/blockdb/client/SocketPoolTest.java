@@ -161,9 +161,10 @@ class SocketPoolTest {
         Future<?> call = callers.submit(() -> client.put(Key.of("k"), new byte[12 << 20]));
         try (Socket connection = accept()) {
             request(connection);
-            connection
-                    .getOutputStream()
-                    .write("HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n".getBytes(ISO_8859_1));
+            String body = Front.Reply.problem(413, "TooLarge", "").text();
+            String head =
+                    "HTTP/1.1 413 Too Large\r\nContent-Type: application/json\r\nContent-Length: " + body.length();
+            connection.getOutputStream().write((head + "\r\n\r\n" + body).getBytes(ISO_8859_1));
         }
         assertInstanceOf(
                 RefusedException.class,

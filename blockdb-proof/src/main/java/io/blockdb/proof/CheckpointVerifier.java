@@ -1,20 +1,29 @@
 package io.blockdb.proof;
 
+import io.blockdb.base.Internal;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Checks the signatures of checkpoints against a set of trusted signers, each with one or more verifier keys, and a
  * threshold: how many of them must have signed (LEDGER.md, section Ledger tree and checkpoint). For a single server
  * that is one of one, for a cluster a majority.
  *
- * <p>Immutable; may be used from any thread.
+ * <p>Threading: any thread.
  */
 public final class CheckpointVerifier {
+    private static final int VALID_MAX = 32;
+
     private final Origin origin;
     private final List<Signer> signers;
     private final int threshold;
+
+    /** The last valid notes, with their signers. Many proofs share a note, and a signature costs more than the rest. */
+    private final Map<Checkpoint, List<VerifierKey>> valid = new ConcurrentHashMap<>();
 
     /**
      * Creates a verifier for a set of signers.
@@ -60,24 +69,59 @@ public final class CheckpointVerifier {
      * @throws ProofException if the checkpoint is not valid
      */
     public void verify(Checkpoint checkpoint) throws ProofException {
+        List<VerifierKey> unused = signed(checkpoint);
+    }
+
+    /**
+     * The keys that have signed a checkpoint which {@link #verify} has accepted.
+     *
+     * @throws IllegalArgumentException if it is not valid
+     * @hidden
+     */
+    @Internal
+    public List<VerifierKey> signersOf(Checkpoint verified) {
+        try {
+            return signed(verified);
+        } catch (ProofException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    private List<VerifierKey> signed(Checkpoint checkpoint) throws ProofException {
+        List<VerifierKey> keys = valid.get(checkpoint);
+        if (keys == null) {
+            keys = checkSignatures(checkpoint);
+            if (valid.size() >= VALID_MAX) {
+                valid.clear();
+            }
+            valid.put(checkpoint, keys);
+        }
+        return keys;
+    }
+
+    private List<VerifierKey> checkSignatures(Checkpoint checkpoint) throws ProofException {
         if (!checkpoint.origin().equals(origin)) {
             throw new ProofException(
                     ProofException.Step.CHECKPOINT,
                     "it belongs to ledger '" + checkpoint.origin() + "', the verifier keys to '" + origin + "'");
         }
         int signed = 0;
+        List<VerifierKey> keys = new ArrayList<>();
         for (Signer signer : signers) {
-            boolean counts = false;
+            int before = keys.size();
             for (VerifierKey key : signer.keys()) {
-                counts |= checkpoint.isSignedBy(key);
+                if (checkpoint.isSignedBy(key)) {
+                    keys.add(key);
+                }
             }
-            signed += counts ? 1 : 0;
+            signed += keys.size() > before ? 1 : 0;
         }
         if (signed < threshold) {
             throw new ProofException(
                     ProofException.Step.CHECKPOINT,
                     signed + " of the given signers have signed it, " + threshold + " are needed");
         }
+        return List.copyOf(keys);
     }
 
     /**

@@ -7,6 +7,7 @@ import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.proofs.VerifiedWrite;
 import io.blockdb.db.Commit;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.RefusedException;
@@ -62,6 +63,9 @@ public final class BatchCommand extends BaseCommand {
     @Mixin
     private TableOption table;
 
+    @Mixin
+    private VerifiedWrite verified;
+
     @Override
     protected List<OutputFormat> formats() {
         return SENTENCE;
@@ -77,7 +81,7 @@ public final class BatchCommand extends BaseCommand {
         }
         Commit commit;
         try {
-            commit = database().writing(db -> db.write(batch));
+            commit = database().writing(db -> verified.write(session(), db, batch));
         } catch (RefusedException e) {
             return refused(operations, e);
         }

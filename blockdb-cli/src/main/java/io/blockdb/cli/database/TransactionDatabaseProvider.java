@@ -3,8 +3,6 @@ package io.blockdb.cli.database;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
-import io.blockdb.service.Consistency;
-import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,11 +22,9 @@ public final class TransactionDatabaseProvider implements DatabaseProvider {
         this.transaction = transaction;
     }
 
-    /** Begins a transaction. */
-    public static TransactionDatabaseProvider begin(DatabaseProvider outside) throws IOException {
-        Tx.Options options = new Tx.Options(null, "", false, Consistency.LINEARIZABLE);
-        return new TransactionDatabaseProvider(
-                outside, outside.writing(db -> Task.await(db.writable().begin(options))));
+    /** Begins a transaction in the given way. */
+    public static TransactionDatabaseProvider begin(DatabaseProvider outside, Work<Tx> begin) throws IOException {
+        return new TransactionDatabaseProvider(outside, outside.writing(begin));
     }
 
     /** The database without the transaction. */

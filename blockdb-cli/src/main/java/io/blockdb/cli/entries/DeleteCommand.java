@@ -6,6 +6,7 @@ import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.proofs.VerifiedWrite;
 import io.blockdb.db.Commit;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.WriteBatch;
@@ -69,6 +70,9 @@ public final class DeleteCommand extends BaseCommand {
     @Mixin
     private TableOption table;
 
+    @Mixin
+    private VerifiedWrite verified;
+
     @Override
     protected List<OutputFormat> formats() {
         return SENTENCE;
@@ -82,6 +86,9 @@ public final class DeleteCommand extends BaseCommand {
         String many = prefix;
         if (one != null && many != null) {
             throw new UsageException("KEY and --prefix exclude each other");
+        }
+        if (many != null && verified.asked()) {
+            throw new UsageException("--verified needs KEY");
         }
         if (many != null && ifSequence != null) {
             throw new UsageException("--if-sequence needs KEY");
@@ -108,9 +115,9 @@ public final class DeleteCommand extends BaseCommand {
     /**
      * Deletes a key. If the table does not exist, the error says so, instead of saying that the table is write-once.
      */
-    private static Commit delete(Database db, TableName table, WriteBatch batch) throws IOException {
+    private Commit delete(Database db, TableName table, WriteBatch batch) throws IOException {
         try {
-            return db.write(batch);
+            return verified.write(session(), db, batch);
         } catch (RefusedException e) {
             if (e.reason() == RefusedException.Reason.NOT_VERSIONED && isMissing(db, table, e)) {
                 throw new RefusedException(

@@ -17,9 +17,11 @@ import io.blockdb.cli.proofs.ProvedRead;
 import io.blockdb.cli.proofs.ReceiptFile;
 import io.blockdb.cli.proofs.SigningSource;
 import io.blockdb.cli.proofs.StateRows;
-import io.blockdb.cli.proofs.VerifiedRead;
+import io.blockdb.client.ProvedReceipt;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Revision;
+import io.blockdb.proof.MerkleTree;
+import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateQuestion;
@@ -103,11 +105,6 @@ public final class GetCommand extends BaseCommand {
             description = "Write the receipt of the entry to this file. Signs a checkpoint if none covers the entry.")
     private @Nullable Path receiptFile;
 
-    @Option(
-            names = "--verified",
-            description = "Check the proof of the value, and that the ledger continues the one of the last check.")
-    private boolean verified;
-
     @Mixin
     private ProvedOptions proved;
 
@@ -125,26 +122,19 @@ public final class GetCommand extends BaseCommand {
         ReceiptFile.check(receiptFile);
         TableName name = table.toRead();
         byte[] exact = key.bytes();
-        if (proved.asked(verified)) {
-            return proved(StateQuestion.key(name, exact), format);
+        if (proved.asked()) {
+            return checked(name, exact, format);
         }
-        VerifiedRead proof = verified ? new VerifiedRead(session(), database(), proved.verifierKeys()) : null;
         Optional<Entry> found = database()
                 .reading(db ->
                         find(db, name, exact, format == OutputFormat.JSON ? EntryDetail.AUTHOR : EntryDetail.VALUE));
         if (found.isEmpty()) {
-            return proof == null || proof.continues(name, exact)
-                    ? ErrorReport.NOT_FOUND.report(messages())
-                    : ExitCode.COULD_NOT;
+            return ErrorReport.NOT_FOUND.report(messages());
         }
         Revision revision = found.get().revision();
-        if (revision.value() == null) {
+        byte[] bytes = revision.value();
+        if (bytes == null) {
             throw new ErasedException(revision.erasureSequence());
-        }
-        Entry shown = proof == null ? found.get() : proof.proved(found.get());
-        byte[] bytes = shown == null ? null : shown.revision().value();
-        if (shown == null || bytes == null) {
-            return ExitCode.COULD_NOT;
         }
         if (receiptFile != null) {
             Receipt receipt = new SigningSource(database(), messages())
@@ -153,30 +143,68 @@ public final class GetCommand extends BaseCommand {
                 ReceiptFile.write(receiptFile, receipt);
             }
         }
-        print(shown, bytes, format);
+        print(found.get(), bytes, format);
         return ExitCode.DONE;
     }
 
-    private int proved(StateQuestion question, OutputFormat format) throws IOException {
-        if (verified || receiptFile != null) {
-            throw new UsageException(
-                    "--proved proves more than --verified and --receipt: leave them out, and use --proof");
+    private int checked(TableName name, byte[] exact, OutputFormat format) throws IOException {
+        if (proved.isProved() && receiptFile != null) {
+            throw new UsageException("--proved proves more than --receipt: leave that out, and use --proof");
         }
         List<ProvedRevision> found = new ArrayList<>();
-        ProvedRead read = proved.read(session(), database(), question, at);
-        if (!read.run(found::add)) {
-            return ExitCode.COULD_NOT;
+        ProvedRead read = proved.read(session(), database(), StateQuestion.key(name, exact), at);
+        read.run(found::add);
+        byte[] decoded = found.isEmpty() && !proved.isProved() && base64 && !key.exact() ? key.canonicalBase64() : null;
+        if (decoded != null) {
+            read = proved.read(session(), database(), StateQuestion.key(name, decoded), at);
+            read.run(found::add);
         }
         byte[] value = found.isEmpty() ? null : found.get(0).value();
-        if (value != null && format == OutputFormat.JSON) {
+        ProvedReceipt receipt = read.receipt();
+        if (value != null && receipt != null) {
+            if (receiptFile != null) {
+                ReceiptFile.write(receiptFile, receipt.receipt());
+            }
+            print(entry(receipt, format), value, format);
+        } else if (value != null && format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), StateRows.COLUMNS, base64)) {
                 rows.add(read.rows().cells(found.get(0)));
             }
         } else if (value != null) {
             print(value, format);
+        } else if (found.isEmpty() && !proved.isProved()) {
+            ErrorReport.NOT_FOUND.report(messages());
         }
         read.printSummary();
         return value == null ? ExitCode.NO : ExitCode.DONE;
+    }
+
+    /** The entry of a receipt. No receipt shows the name of its author. */
+    private Entry entry(ProvedReceipt receipt, OutputFormat format) throws IOException {
+        ProvedEntry entry = receipt.entry();
+        Entry.Author named = format != OutputFormat.JSON || entry.author().isEmpty()
+                ? null
+                : database()
+                        .reading(db -> Optional.ofNullable(get(db, entry.table(), entry.key(), EntryDetail.AUTHOR)))
+                        .map(Entry::author)
+                        .filter(author -> author.id().equals(entry.author()) && author.name() != null)
+                        .orElse(null);
+        if (named != null) {
+            messages().note("author_name is the server's word; only the author's id is proved");
+        }
+        return new Entry(
+                new Revision(
+                        entry.table(),
+                        entry.key(),
+                        entry.sequence(),
+                        Revision.State.PRESENT,
+                        entry.value(),
+                        entry.expiresAt(),
+                        -1),
+                entry.checkpoint().origin().ledgerId().toString(),
+                new BlockRef(
+                        entry.height(), MerkleTree.leafHash(receipt.receipt().header()), entry.timestamp()),
+                named != null ? named : new Entry.Author(entry.author(), null));
     }
 
     private Optional<Entry> find(Database db, TableName name, byte[] exact, EntryDetail detail) throws IOException {

@@ -101,7 +101,7 @@ public final class HistoryCommand extends BaseCommand {
         OutputFormat format = format();
         TableName name = table.toRead();
         byte[] bytes = key.bytes();
-        if (proved.asked(false)) {
+        if (proved.asked()) {
             return proved(StateQuestion.history(name, bytes), format);
         }
         boolean found = database().reading(db -> print(db, name, bytes, format));
@@ -110,13 +110,11 @@ public final class HistoryCommand extends BaseCommand {
 
     private int proved(StateQuestion question, OutputFormat format) throws IOException {
         if (from != null || to != null) {
-            throw new UsageException("--proved proves the whole history: it takes no --from or --to");
+            throw new UsageException("--verified and --proved check the whole history: they take no --from or --to");
         }
         List<ProvedRevision> found = new ArrayList<>();
         ProvedRead read = proved.read(session(), database(), question, at);
-        if (!read.run(found::add)) {
-            return ExitCode.COULD_NOT;
-        }
+        read.run(found::add);
         try (Rows rows = Rows.of(format, session(), StateRows.COLUMNS)) {
             for (int i = found.size() - 1; i >= 0; i--) {
                 rows.add(read.rows().cells(found.get(i)));

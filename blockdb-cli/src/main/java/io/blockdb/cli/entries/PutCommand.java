@@ -8,6 +8,7 @@ import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.proofs.ReceiptFile;
+import io.blockdb.cli.proofs.VerifiedWrite;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.WriteBatch;
@@ -79,6 +80,9 @@ public final class PutCommand extends BaseCommand {
     @Mixin
     private TableOption table;
 
+    @Mixin
+    private VerifiedWrite verified;
+
     @Option(
             names = "--ttl",
             paramLabel = "TIME",
@@ -122,6 +126,9 @@ public final class PutCommand extends BaseCommand {
             throw new UsageException("--if-sequence and --if-absent exclude each other");
         }
         ReceiptFile.check(receiptFile);
+        if (verified.asked() && receiptFile != null) {
+            throw new UsageException("--verified takes no --receipt: 'get --verified --receipt' saves a checked one");
+        }
         PutResult stored;
         try {
             stored = database().writing(db -> {
@@ -152,7 +159,7 @@ public final class PutCommand extends BaseCommand {
     }
 
     private PutResult store(Database db, WriteBatch batch, TableName name, byte[] keyBytes) throws IOException {
-        Commit commit = db.write(batch);
+        Commit commit = verified.write(session(), db, batch);
         if (receiptFile == null) {
             return new PutResult(commit, null, null);
         }

@@ -115,7 +115,7 @@ public final class ScanCommand extends BaseCommand {
         OutputFormat format = format();
         TableName name = table.toRead();
         KeyRange range = keys.range();
-        if (proved.asked(false)) {
+        if (proved.asked()) {
             return proved(keys.question(name), format);
         }
         if (limit != null && limit < 0) {
@@ -139,23 +139,20 @@ public final class ScanCommand extends BaseCommand {
 
     private int proved(StateQuestion question, OutputFormat format) throws IOException {
         if (limit != null || reverse) {
-            throw new UsageException("--proved proves the whole list in its order: it takes no --limit or --reverse");
+            throw new UsageException(
+                    "--verified and --proved check the whole list in its order: they take no --limit or --reverse");
         }
         ProvedRead read = proved.read(session(), database(), question, at);
         if (count) {
-            if (!read.run(revision -> {})) {
-                return ExitCode.COULD_NOT;
-            }
+            read.run(revision -> {});
             printCount(out(), session(), format, question.table(), read.rows().count());
         } else {
             try (Rows rows = Rows.of(format, session(), keysOnly ? KEYS : StateRows.COLUMNS)) {
                 String name = question.table().toString();
-                if (!read.run(revision -> rows.add(
+                read.run(revision -> rows.add(
                         keysOnly
                                 ? new Object[] {revision.key(), name, revision.sequence()}
-                                : read.rows().cells(revision)))) {
-                    return ExitCode.COULD_NOT;
-                }
+                                : read.rows().cells(revision)));
             }
         }
         read.printSummary();

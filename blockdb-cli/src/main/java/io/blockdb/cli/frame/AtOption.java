@@ -1,13 +1,16 @@
 package io.blockdb.cli.frame;
 
 import io.blockdb.cli.database.Database;
+import io.blockdb.client.AsOf;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +49,16 @@ public record AtOption(
                 throw new TypeConversionException(e.getMessage());
             }
         }
+    }
+
+    /** The moment of a verified or proved read. */
+    public static AsOf asOf(@Nullable AtOption at) {
+        if (at == null || (at.isTime && at.moment == PRESENT)) {
+            return AsOf.NOW;
+        }
+        return at.isTime
+                ? AsOf.time(Instant.EPOCH.plus(at.moment, ChronoUnit.MICROS))
+                : new AsOf(at.cut != null ? at.cut.heights() : List.of(at.moment), null);
     }
 
     /**

@@ -8,20 +8,28 @@ import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.client.trust.LateRows;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedState;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ReceiptVerifier;
 import io.blockdb.proof.StatePages;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateRoot;
+import io.blockdb.proof.evidence.ProvedMoment;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -90,15 +98,16 @@ public final class CheckStateCommand extends BaseCommand {
         OutputFormat format = format();
         StateQuestion question = question(table.toRead());
         Keyring keyring = keys.keyring(messages());
-        StateRows answer = new StateRows(question, session());
+        StateRows answer = new StateRows(question, session(), false);
         List<ProvedState> ends;
         try {
             // Nothing is shown unless all is valid, and a list may not fit into memory. So the file is read twice.
-            ends = check(question, keyring, answer, revision -> {});
-            if (answer.count() > 0 || format != OutputFormat.TABLE) {
-                StateRows again = new StateRows(question, session());
+            LateRows late = new LateRows(question);
+            ends = check(question, keyring, answer, revision -> {}, late);
+            if (answer.count() > 0 || !late.isEmpty() || format != OutputFormat.TABLE) {
+                StateRows again = new StateRows(question, session(), false);
                 try (Rows rows = Rows.of(format, session(), StateRows.COLUMNS)) {
-                    ends = check(question, keyring, again, revision -> rows.add(again.cells(revision)));
+                    ends = check(question, keyring, again, revision -> rows.add(again.cells(revision)), late);
                 }
                 answer = again;
             }
@@ -143,8 +152,10 @@ public final class CheckStateCommand extends BaseCommand {
                 : Arrays.stream(text.split("\\.", -1)).map(Long::valueOf).toList();
     }
 
-    private List<ProvedState> check(StateQuestion question, Keyring keyring, StateRows rows, StateRows.Visitor visitor)
+    private List<ProvedState> check(
+            StateQuestion question, Keyring keyring, StateRows rows, StateRows.Visitor visitor, LateRows late)
             throws IOException, MalformedException, ProofException {
+        boolean knowsLate = !late.isEmpty();
         List<Long> heights = heights("--at", at);
         List<Long> least = heights("--at-least", atLeast);
         Map<LedgerId, StateQuestion> questions = new HashMap<>();
@@ -159,10 +170,35 @@ public final class CheckStateCommand extends BaseCommand {
                 questions.putIfAbsent(
                         keyring.of(proof.receipt()).origin().ledgerId(),
                         (blocks < 0 ? question : question.at(blocks)).atLeast(Math.max(0, fewest)));
-                rows.add(pages.add(proof), visitor);
+                for (ProvedRevision revision : late.merge(pages.add(proof))) {
+                    rows.add(revision, visitor);
+                }
+            }
+            List<ProvedState> ends = pages.finish();
+            if (!knowsLate) {
+                addLate(proofs, ends, keyring, late);
+            }
+            return ends;
+        }
+    }
+
+    /** Checks the late transactions that follow the pages. The next reading of the file adds their rows. */
+    private static void addLate(StateFile proofs, List<ProvedState> ends, Keyring keyring, LateRows late)
+            throws ProofException {
+        Map<LedgerId, Long> cut = new HashMap<>();
+        ends.forEach(end -> cut.put(end.checkpoint().origin().ledgerId(), end.at() - 1));
+        Iterator<Receipt> receipts = proofs.receipts().iterator();
+        for (Bundle bundle : proofs.bundles()) {
+            for (ProvedMoment.LateEntry entry : ProvedMoment.lateEntries(cut, BundleVerifier.verify(bundle, keyring))) {
+                if (late.asks(entry)) {
+                    if (!receipts.hasNext()) {
+                        throw new ProofException(ProofException.Step.MOMENT, "the receipt of a late entry is missing");
+                    }
+                    Receipt receipt = receipts.next();
+                    late.add(entry, ReceiptVerifier.verify(receipt, keyring.of(receipt)));
+                }
             }
         }
-        return pages.finish();
     }
 
     private static StateRoot statedRoot(StateProof proof) throws ProofException {

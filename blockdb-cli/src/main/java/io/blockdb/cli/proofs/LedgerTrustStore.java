@@ -54,7 +54,7 @@ final class LedgerTrustStore {
         return directory.resolve(ledger + ".checkpoint");
     }
 
-    /** The keys that may sign for a ledger; empty if the ledger is not known yet. */
+    /** The keys of a ledger, and of the other shards if it is shard 0; empty if it is not known yet. */
     List<VerifierKey> keys(LedgerId ledger) throws IOException {
         List<VerifierKey> keys = new ArrayList<>();
         Path file = directory.resolve(ledger + ".keys");
@@ -68,11 +68,17 @@ final class LedgerTrustStore {
         return keys;
     }
 
-    /** Remembers the keys that may sign for a ledger. */
+    /** Whether the user has named or seen all {@link #keys}. An earlier release showed only one of them. */
+    boolean wereShown(LedgerId ledger) {
+        return Files.exists(directory.resolve(ledger + ".shown"));
+    }
+
+    /** Replaces all keys of a database by some that the user has named or seen. */
     void rememberKeys(LedgerId ledger, List<VerifierKey> keys) throws IOException {
         write(
                 directory.resolve(ledger + ".keys"),
                 keys.stream().map(VerifierKey::toString).toList());
+        write(directory.resolve(ledger + ".shown"), List.of());
     }
 
     /** The ledger that a server served, or null if it is not known yet. */

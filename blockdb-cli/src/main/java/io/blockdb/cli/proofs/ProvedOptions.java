@@ -5,15 +5,19 @@ import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.text.UsageException;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code get}, {@code history} and {@code scan} that ask for a proof of state. */
+/** The options of {@code get}, {@code history} and {@code scan} that ask for receipts or a proof of state. */
 public final class ProvedOptions {
+    @Option(
+            names = "--verified",
+            description = "Check a receipt of each row, and that the ledger continues the last check.")
+    private boolean verified;
+
     @Option(names = "--proved", description = "Prove that nothing is missing. The table must be proved.")
     private boolean proved;
 
@@ -28,33 +32,35 @@ public final class ProvedOptions {
             paramLabel = "VKEY",
             split = TrustedKeys.SEPARATOR,
             splitSynopsisLabel = ",",
-            description = "When a proof is checked: a key that may sign; default: the keys of the first check.")
+            description = "When a proof is checked: the keys that may sign; default: the keys of the last check.")
     private List<String> verifierKeys = new ArrayList<>();
 
-    /**
-     * Whether a proof of state is asked for.
-     *
-     * @param verified whether the command checks another proof, which also takes keys
-     */
-    public boolean asked(boolean verified) {
+    /** Whether the answer is checked. */
+    public boolean asked() {
         ReceiptFile.check("--proof", file);
-        if (!verifierKeys.isEmpty() && !verified && !proved && file == null) {
+        if (verified && isProved()) {
+            throw new UsageException("--proved proves more than --verified: leave that out");
+        }
+        if (!verifierKeys.isEmpty() && !verified && !isProved()) {
             throw new UsageException("--verifier-key needs --verified or --proved");
         }
+        return verified || isProved();
+    }
+
+    /** Whether a proof of state is asked for. */
+    public boolean isProved() {
         return proved || file != null;
     }
 
-    /** The keys that the user trusts; may be empty. */
-    public List<String> verifierKeys() {
-        return verifierKeys;
-    }
-
     /** The read that answers a question. */
-    public ProvedRead read(CliSession session, DatabaseProvider source, StateQuestion question, @Nullable AtOption at)
-            throws IOException {
-        List<Long> heights = at == null
-                ? List.of()
-                : source.reading(db -> AtOption.of(db, at).cut().heights());
-        return new ProvedRead(session, new VerifiedRead(session, source, verifierKeys), question, heights, file);
+    public ProvedRead read(CliSession session, DatabaseProvider source, StateQuestion question, @Nullable AtOption at) {
+        return new ProvedRead(
+                session,
+                source,
+                TrustedKeys.parse("--verifier-key", verifierKeys),
+                question,
+                AtOption.asOf(at),
+                isProved(),
+                file);
     }
 }

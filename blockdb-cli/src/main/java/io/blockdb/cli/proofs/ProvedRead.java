@@ -3,54 +3,72 @@ package io.blockdb.cli.proofs;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.database.TransactionDatabase;
+import io.blockdb.cli.database.TransactionDatabaseProvider;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ProgressBar;
-import io.blockdb.proof.ProofException;
-import io.blockdb.proof.ProvedState;
-import io.blockdb.proof.StatePages;
-import io.blockdb.proof.StateProof;
+import io.blockdb.client.AsOf;
+import io.blockdb.client.ProvedReceipt;
+import io.blockdb.client.Verdict;
+import io.blockdb.client.trust.CheckedRead;
+import io.blockdb.client.trust.ReceiptRead;
+import io.blockdb.client.trust.StateRead;
+import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.VerifierKey;
 import io.blockdb.text.CountFormat;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code --proved}: fetches all pages of an answer from each ledger that has a part of it, and checks them. It trusts
- * the same keys as {@code --verified}, and remembers checkpoints in the same way.
+ * A read with {@code --verified} or {@code --proved}: opens the database, saves the evidence, and prints the verdict.
  *
  * <p>Threading: one thread; used once.
  */
 public final class ProvedRead {
     private final CliSession session;
-    private final VerifiedRead trust;
+    private final DatabaseProvider source;
+    private final List<VerifierKey> keys;
     private final StateQuestion question;
-    private final List<Long> heights;
+    private final AsOf asOf;
+    private final boolean proved;
     private final @Nullable Path file;
     private final StateRows rows;
-    private List<ProvedState> ends = List.of();
+    private @Nullable Verdict verdict;
+    private @Nullable ProvedReceipt receipt;
+    private List<LedgerId> shards = List.of();
 
     /**
-     * @param heights of the answer, for each shard; empty for the present
-     * @param file gets the evidence
+     * @param proved whether it needs a proof of state, and not receipts
+     * @param file gets the proof of state
      */
     ProvedRead(
-            CliSession session, VerifiedRead trust, StateQuestion question, List<Long> heights, @Nullable Path file) {
+            CliSession session,
+            DatabaseProvider source,
+            List<VerifierKey> keys,
+            StateQuestion question,
+            AsOf asOf,
+            boolean proved,
+            @Nullable Path file) {
         this.session = session;
-        this.trust = trust;
+        this.source = source;
+        this.keys = keys;
         this.question = question;
-        this.heights = heights;
+        this.asOf = asOf;
+        this.proved = proved;
         this.file = file;
-        this.rows = new StateRows(question, session);
+        this.rows = new StateRows(question, session, true);
     }
 
     /** Lets a directory read what the proofs of a table lack, and shows the progress. */
@@ -68,104 +86,94 @@ public final class ProvedRead {
         return rows;
     }
 
+    /** The checked receipt of the last revision of a verified read, or null. */
+    public @Nullable ProvedReceipt receipt() {
+        return receipt;
+    }
+
     /**
-     * Hands each proved revision to a visitor. The file of the evidence gets its name only when the answer is whole.
+     * Hands each checked row to a visitor. The file of the evidence gets its name only when the answer is whole.
      *
-     * @return false if the ledger is not trusted; then an error was printed
      * @throws IOException also if the answer is not proved
      */
-    public boolean run(StateRows.Visitor visitor) throws IOException {
+    public void run(StateRows.Visitor visitor) throws IOException {
         if (file == null) {
-            return read(visitor, OutputStream.nullOutputStream());
+            read(visitor, null);
+            return;
         }
         if (Files.exists(file) && !Files.isRegularFile(file)) { // a device or a pipe
             try (OutputStream out = Files.newOutputStream(file)) {
-                return read(visitor, out);
+                read(visitor, lines(out));
             }
+            return;
         }
         Path part = file.resolveSibling(
                 file.getFileName() + "." + ProcessHandle.current().pid() + ".part");
         try {
             try (FileOutputStream out = new FileOutputStream(part.toFile())) {
-                if (!read(visitor, out)) {
-                    return false;
-                }
+                read(visitor, lines(out));
                 out.getFD().sync();
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-            return true;
         } finally {
             Files.deleteIfExists(part);
         }
     }
 
-    private boolean read(StateRows.Visitor visitor, OutputStream evidence) throws IOException {
-        List<Integer> shards = trust.shardsOf(question);
-        Map<VerifiedLedger, StateQuestion> asked = new LinkedHashMap<>();
-        Map<LedgerId, StateQuestion> checked = new HashMap<>();
-        for (int shard : shards) {
-            VerifiedLedger ledger = trust.ledgerAt(shard);
-            if (ledger == null) {
-                return false;
+    private static Consumer<String> lines(OutputStream out) {
+        return line -> {
+            try {
+                out.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
-            long blocks = StateRows.blocks("--at", heights, question, shard, shards.size());
-            asked.put(ledger, blocks < 0 ? question : question.at(blocks));
-            checked.put(ledger.id(), blocks < 0 ? question.atLeast(ledger.seenBlocks()) : question.at(blocks));
-        }
-        StatePages pages = new StatePages(id -> checked.getOrDefault(id, question), trust.keyring());
-        for (Map.Entry<VerifiedLedger, StateQuestion> each : asked.entrySet()) {
-            VerifiedLedger ledger = each.getKey();
-            if (!ledger.source().signing(db -> read(db, ledger, each.getValue(), pages, visitor, evidence))) {
-                return false;
-            }
+        };
+    }
+
+    private void read(StateRows.Visitor visitor, @Nullable Consumer<String> evidence) throws IOException {
+        if (source instanceof TransactionDatabaseProvider) {
+            throw TransactionDatabase.refused();
         }
         try {
-            ends = pages.finish();
-        } catch (ProofException e) {
-            throw notProved(e);
+            verdict = proved
+                    ? source.signing(db -> read(db, null, visitor, evidence))
+                    : CheckedDatabase.reading(source, (db, cannotSign) -> read(db, cannotSign, visitor, null));
+        } catch (RuntimeException e) {
+            throw CheckedDatabase.failure(session, e);
         }
-        trust.remember();
-        return true;
     }
 
-    private boolean read(
-            Database db,
-            VerifiedLedger ledger,
-            StateQuestion first,
-            StatePages pages,
-            StateRows.Visitor visitor,
-            OutputStream evidence)
+    private Verdict read(
+            Database db, @Nullable String cannotSign, StateRows.Visitor visitor, @Nullable Consumer<String> evidence)
             throws IOException {
-        prepare(session, db, question.table());
-        String trusted = "";
-        for (StateQuestion next = first; next != null; ) {
-            session.cancellation().check();
-            StateProof proof = db.proofs().prove(next);
-            ProvedState page;
-            try {
-                if (!proof.receipt().checkpoint().equals(trusted) && !ledger.has(proof.receipt())) {
-                    return false;
-                }
-                trusted = proof.receipt().checkpoint();
-                page = pages.add(proof);
-            } catch (ProofException e) {
-                throw notProved(e);
-            }
-            evidence.write((proof.toJson() + "\n").getBytes(StandardCharsets.UTF_8));
-            rows.add(page, visitor);
-            next = page.nextQuestion().orElse(null);
+        CheckedDatabase checked = new CheckedDatabase(session, db, keys, cannotSign);
+        if (proved) {
+            prepare(session, db, question.table());
         }
-        return true;
+        CheckedRead read = proved
+                ? new StateRead(checked.trusted(), question, asOf, rows.now(), evidence)
+                : new ReceiptRead(checked.trusted(), question, asOf, rows.now());
+        for (ProvedRevision revision : read.begin()) {
+            session.cancellation().check();
+            rows.add(revision, visitor);
+        }
+        ProvedRevision absent = read.last();
+        if (absent != null && rows.count() == 0) {
+            rows.add(absent, visitor);
+        }
+        receipt = read instanceof ReceiptRead receipts ? receipts.receipt() : null;
+        shards = checked.trusted().all();
+        checked.remember();
+        return read.verdict();
     }
 
-    private static IOException notProved(ProofException e) {
-        return new IOException("the answer is not proved, so do not rely on any part of it: " + e.getMessage(), e);
-    }
-
-    /** Says on standard error what is proved, and what is not. */
+    /** Says on standard error what is proved, by whom, and what is not. */
     public void printSummary() throws IOException {
-        session.out().flush();
-        session.messages().line(session.messages().style().good("✓") + " " + rows.sentence(ends));
-        session.messages().line("  " + rows.notProved(ends));
+        Verdict found = Objects.requireNonNull(verdict, "the read has not ended");
+        int shard = shards.size() == 1
+                ? -1
+                : shards.indexOf(found.heights().keySet().iterator().next());
+        String when = StateRows.when(List.copyOf(found.heights().values()), shard);
+        CheckedDatabase.print(session, proved ? rows.sentence(when) : rows.verifiedSentence(when), found);
     }
 }

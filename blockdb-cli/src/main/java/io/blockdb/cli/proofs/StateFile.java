@@ -1,6 +1,8 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.proof.Bundle;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Receipt;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.StateProof;
 import java.io.BufferedReader;
@@ -14,6 +16,8 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +31,8 @@ final class StateFile implements Closeable {
     private static final int PAGE_LENGTH_MAX = 16 << 20;
 
     private final Reader in;
+    private final List<Bundle> bundles = new ArrayList<>();
+    private final List<Receipt> receipts = new ArrayList<>();
     private boolean any;
 
     StateFile(Path file) throws IOException {
@@ -40,9 +46,42 @@ final class StateFile implements Closeable {
         this.in = new BufferedReader(new InputStreamReader(new FileInputStream(file.toFile()), charset));
     }
 
-    /** The next page, or null after the last. */
+    /** The next page; null after the last. The bundles and receipts that follow the pages are kept. */
     @Nullable
     StateProof next() throws IOException, MalformedException {
+        for (String text; (text = nextObject()) != null; ) {
+            byte[] json = text.getBytes(StandardCharsets.UTF_8);
+            try {
+                if (bundles.isEmpty()) {
+                    return StateProof.parse(json);
+                }
+            } catch (MalformedException changed) {
+                json = SavedText.json(text);
+                if (!Bundle.isBundle(json)) {
+                    return StateProof.parse(json);
+                }
+            }
+            json = SavedText.json(text);
+            if (Bundle.isBundle(json)) {
+                bundles.add(Bundle.parse(json));
+            } else {
+                receipts.add(Receipt.parse(json));
+            }
+        }
+        return null;
+    }
+
+    /** The bundles of the late transactions, once the last page was read. */
+    List<Bundle> bundles() {
+        return bundles;
+    }
+
+    /** The receipts of their late entries, in their order. */
+    List<Receipt> receipts() {
+        return receipts;
+    }
+
+    private @Nullable String nextObject() throws IOException, MalformedException {
         StringBuilder page = new StringBuilder();
         int depth = 0;
         boolean quoted = false;
@@ -63,11 +102,7 @@ final class StateFile implements Closeable {
             return null;
         }
         any = true;
-        try {
-            return StateProof.parse(text.getBytes(StandardCharsets.UTF_8));
-        } catch (MalformedException changed) {
-            return StateProof.parse(SavedText.json(text));
-        }
+        return text;
     }
 
     @Override

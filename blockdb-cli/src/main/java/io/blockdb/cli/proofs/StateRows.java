@@ -7,12 +7,16 @@ import io.blockdb.cli.output.Column;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateRoot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +39,7 @@ public final class StateRows {
 
     private final StateQuestion question;
     private final long now;
+    private final boolean erasuresChecked;
     private long count;
     private long withoutValue;
     private @Nullable ProvedRevision last;
@@ -45,7 +50,9 @@ public final class StateRows {
         void visit(ProvedRevision revision) throws IOException;
     }
 
-    StateRows(StateQuestion question, CliSession session) {
+    /** @param erasuresChecked whether a missing value is known to be erased or withheld */
+    StateRows(StateQuestion question, CliSession session, boolean erasuresChecked) {
+        this.erasuresChecked = erasuresChecked;
         this.question = question;
         this.now = TimeToLive.expiry(session.clock(), 0);
     }
@@ -67,15 +74,18 @@ public final class StateRows {
         return heights.get(heights.size() == 1 ? 0 : (int) shard) + 1;
     }
 
-    /** Hands on the revisions of a page. Only a history shows deleted and expired ones. */
-    void add(ProvedState page, Visitor visitor) throws IOException {
-        for (ProvedRevision revision : page.revisions()) {
-            last = revision;
-            if (question.kind() == StateQuestion.Kind.HISTORY || revision.existsAt(now)) {
-                count++;
-                withoutValue += revision.value() == null && !revision.deletion() ? 1 : 0;
-                visitor.visit(revision);
-            }
+    /** The time that decides what has expired. */
+    Instant now() {
+        return Instant.EPOCH.plus(now, ChronoUnit.MICROS);
+    }
+
+    /** Hands on a revision. Only a history shows deleted and expired ones. */
+    void add(ProvedRevision revision, Visitor visitor) throws IOException {
+        last = revision;
+        if (question.kind() == StateQuestion.Kind.HISTORY || revision.existsAt(now)) {
+            count++;
+            withoutValue += revision.value() == null && !revision.deletion() ? 1 : 0;
+            visitor.visit(revision);
         }
     }
 
@@ -102,18 +112,41 @@ public final class StateRows {
         if (!revision.existsAt(now)) {
             return revision.deletion() ? "deleted" : "expired";
         }
-        return revision.value() == null ? "no value" : "present";
+        return revision.value() == null && !erasuresChecked
+                ? "no value"
+                : revision.state().name().toLowerCase(Locale.ROOT);
+    }
+
+    private String erased() {
+        return last != null && last.state() == ProvedRevision.State.ERASED ? ". Its value was erased" : "";
+    }
+
+    /** What receipts have shown. */
+    String verifiedSentence(String when) {
+        String where = " table " + Text.printable(question.table().toString()) + " " + when;
+        if (count == 0) {
+            return "The ledger continues what was seen before; it shows no such key in" + where;
+        }
+        return question.kind() == StateQuestion.Kind.KEY
+                ? "This is a real revision of " + exactly(question.key()) + " in" + where + erased()
+                : "Receipts prove " + CountFormat.format(count, "row") + " of" + where;
     }
 
     /** @param ends the last page of each ledger */
     String sentence(List<ProvedState> ends) {
-        String where = " in table " + Text.printable(question.table().toString()) + " " + when(ends);
+        StateRoot root = ends.get(0).root();
+        return sentence(when(ends.stream().map(end -> end.at() - 1).toList(), root.shards() > 1 ? root.shard() : -1));
+    }
+
+    /** What a proof of state has shown. */
+    String sentence(String when) {
+        String where = " in table " + Text.printable(question.table().toString()) + " " + when;
         String key = exactly(question.key());
         ProvedRevision newest = last;
         return switch (question.kind()) {
             case KEY ->
                 count > 0
-                        ? "This is the newest revision of " + key + where
+                        ? "This is the newest revision of " + key + where + erased()
                         : "There is no key " + key + where + ": "
                                 + (newest == null
                                         ? "it was never written"
@@ -141,21 +174,20 @@ public final class StateRows {
                 : count == 1 ? "This is the only " + noun : "These are all " + CountFormat.format(count, noun);
     }
 
-    private static String when(List<ProvedState> ends) {
-        ProvedState first = ends.get(0);
-        if (ends.size() > 1) {
-            return ends.stream()
-                    .map(end -> Long.toString(end.at() - 1))
-                    .collect(Collectors.joining(".", "after blocks ", " of its " + ends.size() + " shards"));
+    /** @param shard the shard of a single height; -1 without shards */
+    static String when(List<Long> heights, long shard) {
+        if (heights.size() > 1) {
+            return heights.stream()
+                    .map(String::valueOf)
+                    .collect(Collectors.joining(".", "after blocks ", " of its " + heights.size() + " shards"));
         }
-        return "after block " + CountFormat.format(first.at() - 1)
-                + (first.root().shards() > 1 ? " of shard " + first.root().shard() : "");
+        return "after block " + CountFormat.format(heights.get(0)) + (shard >= 0 ? " of shard " + shard : "");
     }
 
     /** One line on what the proof leaves open. */
     String notProved(List<ProvedState> ends) {
         return "Not proved: what later blocks have"
-                + (ends.size() > 1 ? ", that these blocks are one moment" : "")
+                + (ends.size() > 1 ? ", that these blocks are one moment with every transaction whole" : "")
                 + (withoutValue == 0
                         ? ""
                         : ", why " + CountFormat.format(withoutValue, "value") + (withoutValue == 1 ? " is" : " are")

@@ -16,6 +16,7 @@ import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.client.wire.TxCalls;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.CopyProgress;
@@ -42,6 +43,8 @@ import io.blockdb.service.Maintenance;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Proofs;
 import io.blockdb.service.Store;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -101,6 +104,16 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     /** Sends a call, and reports a refusal as the engine would. */
     public <T> T execute(ApiCall<T> call) throws IOException {
         return store.execute(call);
+    }
+
+    /** Sends a call, and leaves its failure as it is. */
+    public <T> T send(ApiCall<T> call) throws IOException {
+        return Task.await(store.newOperation().send(call));
+    }
+
+    /** A transaction that the caller has begun. */
+    public Tx transaction(TxCalls calls) {
+        return new RemoteTx(store, calls);
     }
 
     /** The host and port of the server, for messages. */

@@ -80,7 +80,8 @@ public final class RemoteStore implements Store {
         });
     }
 
-    private static List<Write> writes(WriteBatch batch) {
+    /** The operations of a batch with their conditions, as they are sent. */
+    public static List<Write> writes(WriteBatch batch) {
         Map<List<Object>, Long> expected = new HashMap<>();
         for (Condition condition : batch.conditions()) {
             byte[] key = condition instanceof Condition.OfKey ofKey ? ofKey.key() : new byte[0];

@@ -169,7 +169,8 @@ public final class SocketTransport implements Transport {
                         ? Boolean.TRUE.equals(problem.retrySafe()) || problem.isTransactionBusy()
                         : asked.toSeconds() <= RETRY_AFTER_SECONDS_MAX;
             }
-            if (failure.kind() == CallException.Kind.MALFORMED || cause instanceof SSLException) {
+            if (failure.kind() == CallException.Kind.MALFORMED
+                    || (cause instanceof SSLException && failure.kind() != CallException.Kind.NOT_SENT)) {
                 return false;
             }
             boolean useless = cause instanceof UnknownHostException || cause instanceof SocketTimeoutException;

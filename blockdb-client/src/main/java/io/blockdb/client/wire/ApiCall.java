@@ -37,10 +37,13 @@ public record ApiCall<T>(
 
     /** The same call, with an empty result if the server refuses with one of these codes. */
     public ApiCall<Optional<T>> orEmpty(ErrorCode... codes) {
+        return orEmptyIf(problem -> List.of(codes).contains(problem.code()));
+    }
+
+    /** The same call, with an empty result after some refusals. */
+    public ApiCall<Optional<T>> orEmptyIf(Predicate<ApiProblem> empty) {
         return new ApiCall<>(
-                request,
-                response -> response.isGood() ? Optional.of(reader.read(response)) : Optional.empty(),
-                problem -> List.of(codes).contains(problem.code()));
+                request, response -> response.isGood() ? Optional.of(reader.read(response)) : Optional.empty(), empty);
     }
 
     /** Directs the call to one ledger, unless that is null. */

@@ -31,6 +31,7 @@ public record ApiProblem(
         @Nullable Duration retryAfter) {
     private static final int EXCERPT_LENGTH = 200;
     private static final String ABORTED = "aborted";
+    private static final String NO_SUCH_MOMENT = "NO_SUCH_MOMENT";
     private static final String NO_SUCH_PATH = "NO_SUCH_PATH";
 
     /** Begins the type of each refusal of BlockDB. Gateways send JSON with an error and a message too. */
@@ -40,6 +41,11 @@ public record ApiProblem(
     static ApiProblem aborted(String why) {
         String message = "the transaction was aborted: " + why + "; begin a new one";
         return new ApiProblem(410, true, "TransactionEnded", message, List.of(), -1, ABORTED, -1, null, null);
+    }
+
+    /** The refusal of a read at a moment that the database does not have. */
+    public static ApiProblem missingMoment(String message) {
+        return new ApiProblem(404, true, "NotFound", message, List.of(), -1, NO_SUCH_MOMENT, -1, null, null);
     }
 
     /** A refusal without further fields. */
@@ -106,7 +112,17 @@ public record ApiProblem(
 
     /** Whether a BlockDB server has answered that it has no such route. It may be of an older release. */
     public boolean isUnknownRoute() {
-        return NO_SUCH_PATH.equals(reason);
+        return NO_SUCH_PATH.equals(reason) || (ours && status == 405);
+    }
+
+    /** Whether a BlockDB server says that it has no such entry. A missing route, ledger or moment has a reason. */
+    public boolean isAbsence() {
+        return code() == ErrorCode.NOT_FOUND && reason == null;
+    }
+
+    /** Whether the time that was asked for is in the future, or there is no such block. */
+    public boolean isMissingMoment() {
+        return NO_SUCH_MOMENT.equals(reason);
     }
 
     /** Whether the request was certainly not carried out. A proxy may have passed it on, whatever its status says. */

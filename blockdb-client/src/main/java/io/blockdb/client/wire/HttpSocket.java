@@ -1,10 +1,12 @@
 package io.blockdb.client.wire;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -76,8 +78,11 @@ public final class HttpSocket {
                 socket = secured(socket, server.getHost(), options.tls(), millis);
             }
             return new HttpSocket(server, channel, socket, options);
-        } catch (ConnectException | SSLException e) {
+        } catch (ConnectException e) {
             throw e;
+        } catch (SSLException e) {
+            // A balancer accepts connections and closes them while its member is down.
+            throw e.getCause() instanceof EOFException || e.getCause() instanceof SocketException ? notConnected(e) : e;
         } catch (IOException e) {
             throw notConnected(e);
         }

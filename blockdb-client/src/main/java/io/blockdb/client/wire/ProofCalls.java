@@ -14,6 +14,8 @@ import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.Wanted;
+import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -86,6 +88,29 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         };
         request.with("at", question.at().isPresent() ? question.at().getAsLong() : null);
         return signed(request.with("cursor", question.cursor()), StateProof::parse);
+    }
+
+    /** The last blocks of a time or a cut, or with null of the present. */
+    public ApiCall<MomentProof> moment(TableName table, @Nullable Object at) {
+        return signed(
+                ApiRequest.get("/api/v1/ledger/moment").with("table", table).with("at", at), MomentProof::parse);
+    }
+
+    /** The evidence of the caller's batch or transaction. Without an id it only shows that the server has the route. */
+    public ApiCall<Optional<WriteProof>> written(
+            @Nullable String requestId, @Nullable LedgerId home, @Nullable String transaction) {
+        ApiRequest request = ApiRequest.post("/api/v1/ledger/written", ApiRequest.Idempotency.READ, json -> {
+            if (requestId != null) {
+                json.writeStringField("request_id", requestId);
+            }
+            if (home != null) {
+                json.writeStringField("ledger", home.toString());
+            }
+            if (transaction != null) {
+                json.writeStringField("tx_id", transaction);
+            }
+        });
+        return signed(request, body -> Optional.ofNullable(WriteProof.parse(body)));
     }
 
     /** The evidence file of one key, or of all keys with a prefix. */

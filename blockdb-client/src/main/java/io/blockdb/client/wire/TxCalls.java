@@ -32,6 +32,12 @@ public record TxCalls(String id) {
                 .reading(begun -> new TxCalls(begun.text("tx_id")));
     }
 
+    /** Begins a transaction whose id ends with a text of the caller. */
+    public static ApiCall<TxCalls> begin(String nonce) {
+        return ApiRequest.post(PATH, ApiRequest.Idempotency.READ, json -> json.writeStringField("nonce", nonce))
+                .reading(begun -> new TxCalls(begun.text("tx_id")));
+    }
+
     private ApiRequest request(String action, ApiRequest.Idempotency repeat, JsonTree.Content body) {
         return ApiRequest.post(PATH, repeat, body).segment(id).segment(action);
     }

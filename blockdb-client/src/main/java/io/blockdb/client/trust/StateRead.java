@@ -1,0 +1,130 @@
+package io.blockdb.client.trust;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.client.AsOf;
+import io.blockdb.client.ProvedPage;
+import io.blockdb.client.ProvedReceipt;
+import io.blockdb.client.UnprovedException;
+import io.blockdb.client.Verdict.Caveat;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedRevision;
+import io.blockdb.proof.ProvedState;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.evidence.ProvedMoment.LateEntry;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A proved read: the pages of a proof of state, and with shards the entries of the late transactions.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class StateRead extends CheckedRead {
+    private final StatePager pages;
+    private final LateRows late;
+    private final @Nullable Consumer<String> file;
+
+    /** The bundles and receipts that follow the pages in the file. */
+    private final List<String> lateEvidence = new ArrayList<>();
+
+    private @Nullable StateProof proof;
+
+    /**
+     * Finds the moment of a read.
+     *
+     * @param now decides what has expired
+     * @param file takes the lines of a file for {@code check-state}, each after it was checked; may be null
+     * @throws IllegalArgumentException if the question names blocks or a page, and the moment is not the present
+     */
+    public StateRead(
+            TrustedDatabase trusted, StateQuestion question, AsOf asked, Instant now, @Nullable Consumer<String> file) {
+        super(trusted, question, now);
+        this.file = file;
+        this.late = new LateRows(question);
+        boolean fixed = question.at().isPresent() || question.cursor() != null;
+        if (fixed && !asked.equals(AsOf.NOW)) {
+            throw new IllegalArgumentException("the question names its blocks or its page, so it takes no AsOf");
+        }
+        if (!fixed && asked.equals(AsOf.NOW)) {
+            trusted.learnBlocksOfParts();
+        }
+        ReadMoment moment = new ReadMoment(trusted, question, asked, findings, !fixed);
+        if (moment.lacksLateTransactions()) {
+            throw UnprovedException.of(
+                    "the server cannot name the transactions that end after this cut: upgrade the server", "", null);
+        }
+        moment.late().forEach(this::fetchLate);
+        this.pages = new StatePager(trusted, question, moment.heights());
+        findings.leavesOpen(Caveat.LATER_BLOCKS);
+        findings.leavesOpen(Caveat.ROOT);
+    }
+
+    private void fetchLate(ReadMoment.Late transaction) {
+        String bundle = transaction.bundle().bundle().toJson();
+        List<LateEntry> entries =
+                transaction.entries().stream().filter(late::asks).toList();
+        if (file != null && !entries.isEmpty()) {
+            lateEvidence.add(bundle);
+        }
+        for (LateEntry entry : entries) {
+            ProvedReceipt receipt =
+                    trusted.receiptIfShown(question.table(), entry.leaf().key(), entry.sequence());
+            if (receipt == null) {
+                throw UnprovedException.of(
+                        "the server has no receipt of entry " + entry.sequence() + ", which its bundle names",
+                        bundle,
+                        null);
+            }
+            try {
+                late.add(entry, receipt.entry());
+            } catch (ProofException e) {
+                throw UnprovedException.of(
+                        "the moment is not proved: " + e.getMessage(),
+                        receipt.receipt().toJson(),
+                        e);
+            }
+            findings.restsOn(receipt.entry().checkpoint());
+            if (file != null) {
+                lateEvidence.add(receipt.receipt().toJson());
+            }
+        }
+    }
+
+    @Override
+    public String evidence() {
+        return proof == null ? "" : proof.toJson();
+    }
+
+    @Override
+    boolean fetch() {
+        ProvedPage page = pages.next();
+        ProvedState state = page.state();
+        LedgerId ledger = state.checkpoint().origin().ledgerId();
+        proof = page.proof();
+        findings.restsOn(state.checkpoint());
+        findings.reaches(ledger, state.at() - 1);
+        Set<Long> unsalted = new HashSet<>();
+        for (int i = 0; i < state.revisions().size(); i++) {
+            StateProof.Entry entry = page.proof().entries().get(i);
+            if (entry.value() == null && !isSalted(entry.leaf())) {
+                unsalted.add(state.revisions().get(i).sequence());
+            }
+        }
+        for (ProvedRevision revision : late.merge(state)) {
+            add(ledger, revision, !unsalted.contains(revision.sequence()));
+        }
+        if (file != null) {
+            file.accept(page.proof().toJson());
+            if (!pages.hasNext()) {
+                lateEvidence.forEach(file);
+            }
+        }
+        return pages.hasNext();
+    }
+}

@@ -48,6 +48,7 @@ class ArchitectureTest extends ModuleRules {
 
     /** The packages in {@code db}: each may use those before it, and the value types of {@code db} itself. */
     private static final List<String> PARTS_OF_DB = List.of(
+            "duty",
             "format",
             "find",
             "index",
@@ -142,7 +143,7 @@ class ArchitectureTest extends ModuleRules {
     }
 
     /**
-     * Elapsed time is measured only to report it to a user, and for the pause before a retry. All other code that
+     * Elapsed time is measured only to report it to a user, and for deadlines. All other code that
      * depends on time uses the environment's clock.
      */
     @Test
@@ -154,8 +155,6 @@ class ArchitectureTest extends ModuleRules {
                 .doNotHaveFullyQualifiedName("io.blockdb.db.index.WriteStallController")
                 .and()
                 .doNotHaveFullyQualifiedName("io.blockdb.db.assembly.Components")
-                .and()
-                .doNotHaveFullyQualifiedName("io.blockdb.db.index.RetriedTask")
                 .and()
                 .doNotHaveFullyQualifiedName("io.blockdb.db.Timings")
                 .and()

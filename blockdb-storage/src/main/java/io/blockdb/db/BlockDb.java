@@ -525,6 +525,11 @@ public final class BlockDb implements AutoCloseable {
         return ifOpen().stats();
     }
 
+    /** How each kind of background work is doing. In a read-only database none runs, and this shows what waits. */
+    public List<DutyStatus> duties() {
+        return ifOpen().state.duties().status();
+    }
+
     /** What was found and done when the database was opened, one sentence each. Empty after a clean close. */
     public List<String> recoveryNotes() {
         return parts.recoveryNotes;
@@ -762,7 +767,6 @@ public final class BlockDb implements AutoCloseable {
     @Override
     public void close() throws IOException {
         if (closed.compareAndSet(false, true)) {
-            sweeper.close();
             parts.close();
         }
     }

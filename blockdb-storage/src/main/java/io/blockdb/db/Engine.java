@@ -260,8 +260,9 @@ public final class Engine {
     }
 
     /**
-     * Describes background work that keeps failing and is being retried, or null. Reads keep working. Writes keep
-     * working until the index must be flushed. While the ledger tree is broken, there are no proofs.
+     * Describes a problem of the background work on the index, the ledger tree and the proved tables, or returns null.
+     * Reads keep working. Writes keep working until the index must be flushed. While the ledger tree is broken, there
+     * are no proofs. {@code BlockDb.duties} shows all background work.
      */
     public @Nullable String upkeepProblem() {
         return state.maintenanceProblem();

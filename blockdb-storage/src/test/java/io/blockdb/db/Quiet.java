@@ -14,11 +14,17 @@ record Quiet(BlockDb db) {
         LsmIndex index = db.engine().state().index();
         long begin = System.nanoTime();
         while (index.failure() == null
-                && index.problem() == null
+                && !isHeldUp()
                 && !(index.state().frozen().isEmpty() && index.erasures().due(1).isEmpty() && maintenanceRests())) {
             assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, "flushing and compacting takes for ever");
             LockSupport.parkNanos(50_000);
         }
+    }
+
+    /** A ledger tree that is being rebuilt is overdue, and worth waiting for. */
+    private boolean isHeldUp() {
+        String problem = db.engine().upkeepProblem();
+        return problem != null && !problem.contains("is overdue");
     }
 
     /** Works only if no other database in this process is active. */

@@ -96,9 +96,9 @@ public final class Components implements Closeable {
         this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes));
         this.replication = replicating.apply(appender);
         this.writePath = new WritePath(state, fieldIndexes, options, replication);
-        this.scrubber = new Scrubber(directory, options, state);
+        this.scrubber = new Scrubber(directory, options, state, state.duties());
         SystemTableWriter own = operations -> writePath.system(operations, "");
-        this.signing = new SigningService(directory, options, state, own, replication);
+        this.signing = new SigningService(directory, options, state, own, replication, state.duties());
         this.provers = new TableProvers(directory, options, state, signing, own, replication);
         this.blocks = new BlockInfoCache(state);
         this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
@@ -162,7 +162,7 @@ public final class Components implements Closeable {
                 state,
                 views,
                 blocks,
-                options.environment().clock(),
+                options,
                 (due, reason, progress) -> erasures.await(writer.write(due, reason, progress)));
         if (replication != null && options.backgroundErasure() && !options.readOnly()) {
             sweeper.start(replication);
@@ -208,7 +208,7 @@ public final class Components implements Closeable {
     /** Completes the writes in progress, signs, syncs, and closes the files. Call it once. */
     @Override
     public void close() throws IOException {
-        scrubber.close();
+        state.duties().stop();
         provers.close();
         signing.stop();
         writePath.close();

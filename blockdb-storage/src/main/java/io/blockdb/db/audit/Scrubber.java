@@ -5,12 +5,14 @@ import io.blockdb.db.Options;
 import io.blockdb.db.Scrub;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
+import io.blockdb.db.duty.Duties;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.io.Environment;
 import java.io.IOException;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,15 +20,15 @@ import org.slf4j.LoggerFactory;
  * Verifies an open database continuously in the background, at a low speed. This finds damage on the disk while there
  * may still be a good copy. The findings are logged and shown in {@code Stats}.
  *
- * <p>Threading: uses its own thread with low priority, and another one that checks blocks; {@link #close} and {@link
- * #state} from any thread.
+ * <p>Threading: its duty's thread, and another one that checks blocks; {@link #state} from any thread.
  */
-public final class Scrubber implements AutoCloseable {
+public final class Scrubber {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
 
-    /** The pause between two rounds. A small database need not be read all the time. */
-    private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(15);
-    /** The longest single wait. After it, the condition is checked again. */
+    /** The least time from the begin of a round to that of the next. A small database need not be read all the time. */
+    private static final Duration INTERVAL = Duration.ofMinutes(15);
+
+    /** The longest single wait. After it, the allowance is checked again. */
     private static final long WAIT_MILLIS_MAX = 1000;
 
     private static final int MILLI = 1000;
@@ -36,9 +38,9 @@ public final class Scrubber implements AutoCloseable {
     private final Options options;
     private final Environment environment;
     private final OpenLedger open;
-    private final Thread thread = new Thread(this::run, "blockdb-scrubber");
+    private final Duty duty;
 
-    private volatile boolean stopping;
+    private volatile long bytesLeft;
     private volatile Scrub state = Scrub.NONE;
 
     /** Number of bytes that may be read before the next wait. Negative if too much was read. */
@@ -49,20 +51,22 @@ public final class Scrubber implements AutoCloseable {
     @GuardedBy("this")
     private long reckonedAt;
 
-    @SuppressWarnings("ThreadPriorityCheck") // The priority is only a hint; read() limits the speed.
-    public Scrubber(DataDirectory directory, Options options, OpenLedger open) {
+    public Scrubber(DataDirectory directory, Options options, OpenLedger open, Duties duties) {
         this.directory = directory;
         this.options = options;
         this.environment = options.environment();
         this.open = open;
-        thread.setDaemon(true);
-        thread.setPriority(Thread.MIN_PRIORITY);
+        this.duty = duties.add(new Duty("scrub", "verifying in the background", this::round)
+                .retryAfter(Duration.ofMinutes(1), INTERVAL)
+                .stuckAfter(Duration.ofHours(1))
+                .behind("bytes", () -> bytesLeft));
     }
 
-    /** Starts the thread, unless the options turn scrubbing off. */
+    /** Begins the first round, unless the options turn scrubbing off. */
     public void start() {
         if (options.scrubBytesPerSecond() > 0 && !options.readOnly()) {
-            thread.start();
+            duty.start();
+            duty.wake();
         }
     }
 
@@ -70,21 +74,11 @@ public final class Scrubber implements AutoCloseable {
         return state;
     }
 
-    private void run() {
-        try {
-            while (!stopping) {
-                round();
-                pause();
-            }
-        } catch (CancellationException e) {
-            LOG.debug("scrubbing was cancelled because the database is being closed");
-        }
-    }
-
     /** Verifies everything once. */
-    void round() {
+    private StepResult round() throws IOException {
+        long begun = nanos();
         synchronized (this) {
-            reckonedAt = nanos();
+            reckonedAt = begun;
             allowance = 0;
         }
         try {
@@ -95,7 +89,7 @@ public final class Scrubber implements AutoCloseable {
                             open,
                             (closed, how) -> open,
                             VerifyScope.ALL,
-                            (done, total, blocks) -> {},
+                            (done, total, blocks) -> bytesLeft = Math.max(0, total - done),
                             this::nanos)
                     .inBackground(this::read)
                     .run();
@@ -107,10 +101,12 @@ public final class Scrubber implements AutoCloseable {
                         report.failures().size() + report.failuresOmitted(),
                         report.failures().get(0));
             }
+            bytesLeft = 0;
+            return StepResult.DONE.nextIn(INTERVAL.minusNanos(nanos() - begun));
         } catch (IOException e) {
             // A read failure is a finding, too. The next round may succeed.
-            LOG.error("{}: scrubbing could not read the database", directory.root(), e);
             state = new Scrub(state.rounds() + 1, micros(), state.failures(), String.valueOf(e.getMessage()));
+            throw e;
         }
     }
 
@@ -127,57 +123,11 @@ public final class Scrubber implements AutoCloseable {
         allowance -= bytes;
         while (allowance < 0) {
             double seconds = -allowance / options.scrubBytesPerSecond();
-            await(Math.max(1, (long) (seconds * MILLI)));
+            duty.throttle(Duration.ofMillis(Math.min(WAIT_MILLIS_MAX, Math.max(1, (long) (seconds * MILLI)))));
             long now = nanos();
             double earned = (now - reckonedAt) / NANOS_PER_SECOND * options.scrubBytesPerSecond();
             allowance = Math.min(0, allowance + earned);
             reckonedAt = now;
-        }
-    }
-
-    private synchronized void pause() {
-        long begun = nanos();
-        while (nanos() - begun < PAUSE_NANOS) {
-            await(WAIT_MILLIS_MAX);
-        }
-    }
-
-    /** Waits for at most this time. The caller checks whether that was enough. */
-    @GuardedBy("this")
-    @SuppressWarnings("WaitNotInLoop") // The loops are the callers'.
-    private void await(long millis) {
-        if (stopping) {
-            throw new CancellationException();
-        }
-        try {
-            wait(Math.min(millis, WAIT_MILLIS_MAX));
-        } catch (InterruptedException e) {
-            // Cancelling a verification interrupts its threads.
-            Thread.currentThread().interrupt();
-            throw new CancellationException();
-        }
-        if (stopping) {
-            throw new CancellationException();
-        }
-    }
-
-    /** Stops the thread and waits for it. */
-    @Override
-    public void close() {
-        synchronized (this) {
-            stopping = true;
-            notifyAll();
-        }
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
         }
     }
 }

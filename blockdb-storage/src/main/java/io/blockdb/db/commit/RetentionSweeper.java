@@ -2,15 +2,19 @@ package io.blockdb.db.commit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.TableName;
+import io.blockdb.db.DutyStatus.State;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
+import io.blockdb.db.Options;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.RetentionRule;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
+import io.blockdb.db.rules.ErasureProtection;
 import io.blockdb.db.rules.RetentionTable;
 import io.blockdb.db.rules.SweepsTable;
 import io.blockdb.db.state.BlockInfoCache;
@@ -26,8 +30,8 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,12 +41,16 @@ import org.slf4j.LoggerFactory;
  * Erases the values that are older than the rule of their table allows. It only proposes: apply refuses a step if a hold
  * or another rule has come meanwhile. In a cluster the leader does it.
  *
- * <p>Threading: any thread. Its own thread starts when the ledger has the level for retention.
+ * <p>Threading: any thread. Its duty starts when the ledger has the level for retention.
  */
-public final class RetentionSweeper implements AutoCloseable {
+public final class RetentionSweeper {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionSweeper.class);
 
-    private static final long TICK_MILLIS = 1_000;
+    /** Without the background erasure, a job that runs once a day is still in time. */
+    private static final Duration OVERDUE_WHILE_OFF = Duration.ofDays(2);
+
+    /** How many steps a report reads in a database that is open read-only. It may be the only report. */
+    private static final int READ_ONLY_STEPS_MAX = 100;
 
     /** A table rests for a hundredth of its period, up to this. In a cluster, each erasure purges the Raft log. */
     private static final Duration REST_MAX = Duration.ofMinutes(1);
@@ -66,84 +74,118 @@ public final class RetentionSweeper implements AutoCloseable {
     private final LastBlockCache blocks;
     private final ClockJumpDetector leap;
     private final Map<TableName, SweepsTable.Progress> progress = new ConcurrentHashMap<>();
-    private final CountDownLatch stop = new CountDownLatch(1);
+    private final Duty duty;
+    private final int reportStepsMax;
 
-    /** The monotonic time at which each task was done. Only for {@link #round}, as is {@link #problem}. */
+    /** The monotonic time at which each task was done. Only for {@link #round}. */
     private final Map<Task, Long> doneAt = new HashMap<>();
 
-    private String problem = "";
-
-    @GuardedBy("this")
-    private @Nullable Thread thread;
+    /** Null while the background erasure is off. */
+    private volatile @Nullable Replication replication;
 
     public RetentionSweeper(
-            LedgerState state,
-            ReadViewFactory views,
-            BlockInfoCache infos,
-            Environment.Clock clock,
-            Recorder recorder) {
+            LedgerState state, ReadViewFactory views, BlockInfoCache infos, Options options, Recorder recorder) {
         this.state = state;
         this.views = views;
-        this.clock = clock;
+        this.clock = options.environment().clock();
         this.recorder = recorder;
         this.blocks = new LastBlockCache(state.ledger());
         this.leap = new ClockJumpDetector(clock, views, infos);
+        this.reportStepsMax = options.readOnly() ? READ_ONLY_STEPS_MAX : 1;
+        this.duty = state.duties()
+                .add(new Duty("retention", "erasing old values", this::round)
+                        .every(Duration.ofSeconds(1))
+                        .overdueAfter(Duration.ofHours(1))
+                        .behind("seconds", () -> overdueSeconds(reportStepsMax))
+                        .check(State.OVERDUE, this::neglect));
     }
 
     /** Works in the background from now on, whenever this member leads. */
-    public void start(Replication replication) {
-        state.onLevel(() -> startIfNeeded(replication));
-        startIfNeeded(replication);
+    public void start(Replication members) {
+        replication = members;
+        state.onLevel(this::startIfNeeded);
+        startIfNeeded();
     }
 
-    private synchronized void startIfNeeded(Replication replication) {
-        if (thread == null && state.level() >= RetentionTable.LEVEL) {
-            thread = new Thread(() -> run(replication), "blockdb-retention");
-            thread.setDaemon(true);
-            thread.start();
+    private void startIfNeeded() {
+        if (state.level() >= RetentionTable.LEVEL) {
+            duty.start();
         }
     }
 
-    private void run(Replication replication) {
-        try {
-            for (boolean more = false; !stop.await(more ? 0 : TICK_MILLIS, TimeUnit.MILLISECONDS); ) {
-                more = replication.leads() && round();
-            }
-        } catch (InterruptedException e) {
-            LOG.warn("old values are no longer erased, because the thread was interrupted");
-            Thread.currentThread().interrupt();
+    /** Takes one step in each table that does not rest. */
+    private StepResult round() throws IOException {
+        if (!Objects.requireNonNull(replication).leads()) {
+            return StepResult.STANDBY;
         }
-    }
-
-    /** Takes one step in each table that does not rest. Returns whether there is more to do at once. */
-    private boolean round() {
+        ReadView view = views.now();
+        List<Task> tasks = tasks(view);
+        doneAt.keySet().retainAll(tasks);
+        if (!tasks.isEmpty() && leap.isRecent(view.timeMicros())) {
+            long overdue = overdueSeconds(1);
+            return overdue <= 0
+                    ? StepResult.moreIf(overdue < 0)
+                    : StepResult.paused("the clock is, or has just been, more than a week ahead of the block before."
+                            + " If the clock is right, erasing goes on within a day, or at once with 'erase --due'");
+        }
         boolean more = false;
-        String found = "";
+        for (Task task : tasks) {
+            try {
+                more |= advance(view, task);
+            } catch (RefusedException overtaken) {
+                LOG.debug("a step in table '{}' is found again", task.table(), overtaken);
+            }
+        }
+        return StepResult.moreIf(more);
+    }
+
+    /** Says so if the background erasure is off, and nobody erases in its place; else null. */
+    private @Nullable String neglect() {
         try {
-            ReadView view = views.now();
-            List<Task> tasks = tasks(view);
-            doneAt.keySet().retainAll(tasks);
-            if (!tasks.isEmpty() && leap.isRecent(view.timeMicros())) {
-                tasks = List.of();
-                found = "the clock is, or has just been, more than a week ahead of the block before. If the clock is"
-                        + " right, erasing goes on within a day";
-            }
-            for (Task task : tasks) {
-                try {
-                    more |= advance(view, task);
-                } catch (RefusedException overtaken) {
-                    LOG.debug("a step in table '{}' is found again", task.table(), overtaken);
-                }
-            }
-        } catch (IOException | RuntimeException e) {
-            more = false;
-            found = e.toString();
+            long overdue = replication == null ? overdueSeconds(1) : 0;
+            return overdue <= OVERDUE_WHILE_OFF.toSeconds()
+                    ? null
+                    : "a value has been due for " + TimeUnit.SECONDS.toDays(overdue) + " days, and this process does"
+                            + " not erase in the background. Run 'erase --due', or a server with background_erasure";
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("it is not known whether values are due", e);
+            return null;
         }
-        if (!found.isEmpty() && !found.equals(problem) && stop.getCount() > 0) {
-            LOG.warn("old values are not erased now: {}", found);
+    }
+
+    /**
+     * How long the oldest value that may be erased has been due, rounded up; 0 if none is. Returns -1 if it needs more
+     * steps in a table to know that. The next call goes on from there.
+     */
+    private long overdueSeconds(int stepsMax) throws IOException {
+        if (state.level() < RetentionTable.LEVEL) {
+            return 0;
         }
-        problem = found;
-        return more;
+        ReadView view = views.now();
+        long longest = 0;
+        boolean known = true;
+        for (Task task : tasks(view)) {
+            long overdue = -1;
+            for (int i = 0; i < stepsMax && overdue < 0; i++) {
+                overdue = overdueSeconds(view, task);
+            }
+            longest = Math.max(longest, overdue);
+            known &= overdue >= 0;
+        }
+        return known || longest > 0 ? longest : -1;
+    }
+
+    private long overdueSeconds(ReadView view, Task task) throws IOException {
+        SweepStep step = SweepStep.find(state, blocks, view, task.table(), progress.get(task.table()), 1);
+        SweepsTable.Progress reached = step.progress();
+        if (step.due().isEmpty()) {
+            progress.put(task.table(), reached);
+            return step.last() ? 0 : -1;
+        }
+        long oldest = step.due().get(0);
+        progress.put(task.table(), new SweepsTable.Progress(oldest, reached.held(), reached.seen()));
+        long dueAt = ErasureProtection.reaches(blocks.of(oldest).header().timestamp(), task.period());
+        return TimeUnit.MICROSECONDS.toSeconds(view.timeMicros() - dueAt) + 1;
     }
 
     private boolean advance(ReadView view, Task task) throws IOException {
@@ -199,7 +241,8 @@ public final class RetentionSweeper implements AutoCloseable {
 
     /** Two threads may take a step at once. Then one is refused, and each progress that they leave is true. */
     private SweepStep step(ReadView view, Task task) throws IOException {
-        SweepStep step = SweepStep.find(state, blocks, view, task.table(), progress.get(task.table()));
+        SweepStep step =
+                SweepStep.find(state, blocks, view, task.table(), progress.get(task.table()), SweepStep.ERASURES_MAX);
         SweepsTable.Progress reached = step.progress();
         if (!step.due().isEmpty()) {
             recorder.erase(
@@ -209,26 +252,5 @@ public final class RetentionSweeper implements AutoCloseable {
         }
         progress.put(task.table(), reached);
         return step;
-    }
-
-    /** Waits for the step that is under way, even if the caller is interrupted. */
-    @Override
-    public void close() {
-        stop.countDown();
-        Thread running;
-        synchronized (this) {
-            running = thread;
-        }
-        boolean interrupted = false;
-        while (running != null && running.isAlive()) {
-            try {
-                running.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 record SweepStep(List<Long> due, SweepsTable.Progress progress, boolean last) {
     /** An erasure names its key. This many fit into a block, even with the longest keys. */
-    private static final int ERASURES_MAX = 100;
+    static final int ERASURES_MAX = 100;
 
     private static final int ENTRIES_MAX = 10_000;
 
@@ -35,20 +35,22 @@ record SweepStep(List<Long> due, SweepsTable.Progress progress, boolean last) {
      * Finds the next step. Writes nothing.
      *
      * @param known what this process remembers. Steps that erase nothing are not in the ledger
+     * @param dueMax the step ends after this many values
      */
     static SweepStep find(
             LedgerState state,
             LastBlockCache blocks,
             ReadView view,
             TableName table,
-            SweepsTable.@Nullable Progress known)
+            SweepsTable.@Nullable Progress known,
+            int dueMax)
             throws IOException {
         SweepsTable.Progress from = start(view, table, known);
         ErasureProtection protection = RetentionReader.protection(view, table);
         List<Long> due = new ArrayList<>();
         long held = from.held();
         long next = from.next();
-        for (; next < view.entries() && next - from.next() < ENTRIES_MAX && due.size() < ERASURES_MAX; next++) {
+        for (; next < view.entries() && next - from.next() < ENTRIES_MAX && due.size() < dueMax; next++) {
             LedgerBlock block = blocks.of(next);
             long written = block.header().timestamp();
             if (ErasureProtection.reaches(written, protection.rule().eraseAfter()) > view.timeMicros()) {

@@ -188,6 +188,15 @@ public final class ErasureQueue {
         notifyAll();
     }
 
+    /** Why some erasure stays pending until the database is opened again, or null. */
+    synchronized @Nullable String unresolvable() {
+        return stuck.entrySet().stream()
+                .map(each -> "the value that sequence " + each.getKey() + " erases cannot be found: "
+                        + each.getValue().getMessage())
+                .findAny()
+                .orElse(null);
+    }
+
     /** Overwriting values keeps failing. Notifies those who wait; the work is retried. */
     synchronized void failed(Throwable cause) {
         failures++;

@@ -9,8 +9,12 @@ import io.blockdb.compaction.Compaction;
 import io.blockdb.compaction.CompactionJob;
 import io.blockdb.compaction.CompactionOptions;
 import io.blockdb.compaction.CompactionPicker;
+import io.blockdb.db.DutyStatus.State;
 import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
+import io.blockdb.db.duty.Duties;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
@@ -26,12 +30,12 @@ import io.blockdb.sstable.SstableWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
@@ -50,7 +54,7 @@ import org.slf4j.LoggerFactory;
  *   after their last reader.
  * </ol>
  *
- * <p>Work that fails is retried as a whole ({@link RetriedTask}), with new files. Nothing reads a file whose write or sync
+ * <p>Work that fails is retried as a whole ({@link Duty}), with new files. Nothing reads a file whose write or sync
  * failed. If writing a manifest fails, the next manifest replaces it. The files that only the failed manifest names are
  * kept until then. Only two failures end the work and make the database read-only: a failure of the ledger, and a
  * damaged SSTable. After the latter, the next open rebuilds the index from the ledger.
@@ -61,10 +65,13 @@ public final class IndexMaintenance {
     /** The most bytes of the ledger that an open must index again after a clean close. */
     private static final long REPLAY_MAX = 1 << 20;
 
-    /** The longest delay for work that others may be waiting for. */
-    private static final long AWAITED_WAIT_MAX_MILLIS = 1000;
+    /** The first pause after a failure. Writers may be waiting, and a disk is often back at once. */
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
 
-    private static final long WAIT_MAX_MILLIS = 30_000;
+    /** The longest pause of work that others may be waiting for. */
+    private static final Duration AWAITED_PAUSE_MAX = Duration.ofSeconds(1);
+
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
 
     private static final Logger LOG = LoggerFactory.getLogger(IndexMaintenance.class);
 
@@ -78,14 +85,12 @@ public final class IndexMaintenance {
     private final ErasureExecutor eraser;
     private final CompactionPicker picker;
     private final CompactionJob run;
-    private final @Nullable ScheduledExecutorService ownThread;
-    private final SerialWorker worker;
+    private final @Nullable ScheduledExecutorService shared;
 
-    private final RetriedTask flushing = new RetriedTask("flushing the index", AWAITED_WAIT_MAX_MILLIS);
-    private final RetriedTask erasing = new RetriedTask("overwriting erased values", AWAITED_WAIT_MAX_MILLIS);
-    private final RetriedTask compacting = new RetriedTask("compacting the index", WAIT_MAX_MILLIS);
-    private final RetriedTask mending = new RetriedTask("building the ledger tree again", AWAITED_WAIT_MAX_MILLIS);
-    private final List<RetriedTask> tasks = List.of(flushing, erasing, compacting, mending);
+    private final Duty flushing;
+    private final Duty erasing;
+    private final Duty mending;
+    private final Duty compacting;
 
     private volatile boolean stopping;
     private final AtomicLong flushes = new AtomicLong();
@@ -102,12 +107,6 @@ public final class IndexMaintenance {
 
     /** The end of the entries whose erasures were carried out and are not in the manifest yet; -1 if there are none. */
     private long erasedThrough = -1;
-
-    /** A piece of work. Returns whether there was something to do. */
-    @FunctionalInterface
-    private interface Work {
-        boolean run() throws IOException;
-    }
 
     /** @param shared threads that run the work of several databases; null if this one gets a thread of its own */
     public IndexMaintenance(
@@ -137,22 +136,46 @@ public final class IndexMaintenance {
                 SstableOptions.DEFAULT,
                 this::newFileNumber,
                 this::pauseCompaction);
-        ScheduledExecutorService threads =
-                shared == null ? Executors.newSingleThreadScheduledExecutor(IndexMaintenance::thread) : shared;
-        this.ownThread = shared == null ? threads : null;
-        this.worker = new SerialWorker(threads, this::step, this::retryNanos);
-        index.onWork(worker::wake, this::problem);
-        ledger.tree().onRepairNeeded(worker::wake);
+        this.shared = shared;
+        this.flushing = duty("flush", "flushing the index", () -> StepResult.moreIf(flushOldest()))
+                .behind("memtables", () -> index.state().frozen().size())
+                .awaitedWhen(index.writeStalls()::isFlushRequested)
+                .whenFailing(index.writeStalls()::flushFailed);
+        this.erasing = duty("erasure", "overwriting erased values", () -> StepResult.moreIf(eraseSome()))
+                .behind("values", index.erasures()::pending)
+                .check(State.STOPPED, index.erasures()::unresolvable)
+                .whenFailing(index.erasures()::failed);
+        this.mending = duty("ledger_tree", "building the ledger tree again", () -> StepResult.moreIf(repairTree()))
+                .check(State.OVERDUE, () -> options.readOnly() ? null : treeProblem());
+        this.compacting = duty("compaction", "compacting the index", this::compactSome)
+                .retryAfter(FIRST_PAUSE, PAUSE_MAX)
+                .behind("bytes", () -> compactionDebt(index.state().tables().version()))
+                .whenFailing(cause -> index.setCompactionBlocked(true));
     }
 
-    private static Thread thread(Runnable task) {
-        Thread thread = new Thread(task, "blockdb-maintenance");
-        thread.setDaemon(true);
-        return thread;
+    /** These duties end last, because writers wait for them. */
+    private Duty duty(String name, String work, Duty.Step step) {
+        return new Duty(name, work, () -> guarded(step))
+                .retryAfter(FIRST_PAUSE, AWAITED_PAUSE_MAX)
+                .check(State.STOPPED, this::endReason)
+                .stoppedByOwner();
+    }
+
+    /** The most urgent first. */
+    private List<Duty> duties() {
+        return List.of(flushing, erasing, mending, compacting);
+    }
+
+    /** Lists the duties. They are off until {@link #start}, so a read-only database can show what waits for them. */
+    public void listIn(Duties list) {
+        duties().forEach(list::add);
     }
 
     public void start() {
-        worker.start();
+        Duty.start("maintenance", shared, duties());
+        index.onWork(flushing::wake);
+        ledger.tree().onRepairNeeded(mending::wake);
+        flushing.wake();
     }
 
     /**
@@ -162,10 +185,8 @@ public final class IndexMaintenance {
      */
     public void stop() throws IOException {
         stopping = true;
-        worker.stop();
-        if (ownThread != null) {
-            ownThread.shutdown();
-        }
+        duties().forEach(Duty::cancel);
+        flushing.stop();
         if (index.damage() != null) {
             discardIndex();
         }
@@ -182,97 +203,53 @@ public final class IndexMaintenance {
         }
     }
 
-    /** Does the most urgent piece of work; false if there is none, or no more of it is done. */
-    private boolean step() {
+    /** Takes a step, and ends all work after a failure that must not be retried. */
+    private StepResult guarded(Duty.Step step) throws IOException {
         try {
-            return !stopping && mostUrgent();
+            IOException damage = index.damage();
+            if (damage != null) {
+                discardIndex();
+                throw damage;
+            }
         } catch (IOException | RuntimeException | Error e) {
-            if (index.damage() != null) {
-                LOG.error(
-                        "the index is damaged; the next open rebuilds it, and until then there are no more writes: {}",
-                        e.getMessage());
-            } else if (!stopping) {
-                LOG.error("the background work has ended; the database accepts no more writes", e);
-            }
-            index.fail(e);
-            stopping = true;
-            return false;
+            end(e);
+            throw e;
         }
-    }
-
-    /** How long to wait before failed work is retried. */
-    private long retryNanos() {
-        return tasks.stream()
-                .mapToLong(task -> task.remainingNanos(isAwaited(task)))
-                .min()
-                .orElse(Long.MAX_VALUE);
-    }
-
-    private boolean isAwaited(RetriedTask task) {
-        return task == flushing && index.writeStalls().isFlushRequested();
-    }
-
-    /** Does the most urgent piece of work. Returns false if there is none. */
-    private boolean mostUrgent() throws IOException {
-        IOException damage = index.damage();
-        if (damage != null) {
-            discardIndex();
-            throw damage;
-        }
-        return attempt(flushing, this::flushOldest)
-                || attempt(erasing, this::eraseSome)
-                || attempt(mending, this::repairTree)
-                || attempt(compacting, this::compactSome);
-    }
-
-    /**
-     * Does a piece of work, unless it failed recently and must wait.
-     *
-     * @return whether there was something to do
-     * @throws IOException if it failed and must not be retried
-     */
-    private boolean attempt(RetriedTask task, Work piece) throws IOException {
-        if (!task.isDue(isAwaited(task))) {
-            return false;
-        }
-        task.begins();
         try {
-            boolean done = piece.run();
-            if (task.succeeded() && done && task == compacting) {
-                index.setCompactionBlocked(false);
-            }
-            return done;
+            return step.run();
         } catch (IOException | OutOfMemoryError e) {
             boolean shown = index.state().tables().version() == version;
             if (ledger.failure() != null || !shown) {
-                throw e;
+                end(e);
             }
-            if (task.failed(e)) {
-                reportFailure(task, e);
-            }
-            return true;
+            throw e;
+        } catch (RuntimeException | Error e) {
+            end(e);
+            throw e;
         }
     }
 
-    private void reportFailure(RetriedTask task, Throwable cause) {
-        if (task == flushing) {
-            index.writeStalls().flushFailed(cause);
-        } else if (task == erasing) {
-            index.erasures().failed(cause);
-        } else if (task == compacting) {
-            index.setCompactionBlocked(true);
+    private void end(Throwable cause) {
+        if (index.damage() != null) {
+            LOG.error(
+                    "the index is damaged; the next open rebuilds it, and until then there are no more writes: {}",
+                    cause.getMessage());
+        } else if (!stopping) {
+            LOG.error("the background work has ended; the database accepts no more writes", cause);
         }
+        index.fail(cause);
+        stopping = true;
+        duties().forEach(Duty::cancel);
     }
 
-    /** Describes work that keeps failing, or returns null. Any thread. */
-    private @Nullable String problem() {
-        for (RetriedTask task : tasks) {
-            String problem = task.problem();
-            if (problem != null) {
-                return problem;
-            }
-        }
-        return null;
+    private @Nullable String endReason() {
+        Throwable cause = index.failure();
+        return cause == null ? null : "the database must be opened again: " + cause.getMessage();
+    }
+
+    private @Nullable String treeProblem() {
+        IOException cause = ledger.tree().failure();
+        return cause == null ? null : "there are no proofs until the ledger tree is rebuilt: " + cause.getMessage();
     }
 
     private boolean flushOldest() throws IOException {
@@ -298,19 +275,23 @@ public final class IndexMaintenance {
         return true;
     }
 
-    private boolean compactSome() throws IOException {
+    private StepResult compactSome() throws IOException {
         Compaction compaction = picker.pick(version);
         if (compaction == null && isReadOften(version)) {
             compaction = picker.pickLevel0(version);
         }
         if (compaction == null) {
-            return false;
+            return StepResult.DONE;
         }
-        if (!compaction.isTrivialMove() && !hasRoomFor(compaction)) {
-            return false;
+        String shortage = compaction.isTrivialMove() ? null : shortageFor(compaction);
+        if (shortage != null) {
+            return StepResult.paused(shortage);
         }
         compact(compaction);
-        return true;
+        if (compacting.failure() != null) {
+            index.setCompactionBlocked(false);
+        }
+        return StepResult.MORE;
     }
 
     private boolean isReadOften(IndexVersion of) {
@@ -319,23 +300,19 @@ public final class IndexMaintenance {
     }
 
     /**
-     * Whether the disk has enough space for the result, and as much again for the writes that come in meanwhile. If
-     * not, the compaction is postponed until the next flush, which loses nothing. Without that second part, writes would
-     * be refused until the compaction deletes its input.
+     * Null if the disk has enough space for the result, and as much again for the writes that come in meanwhile. If
+     * not, the compaction is postponed, which loses nothing. Without that second part, writes would be refused until
+     * the compaction deletes its input.
      */
-    private boolean hasRoomFor(Compaction compaction) throws IOException {
+    private @Nullable String shortageFor(Compaction compaction) throws IOException {
         long needed = 2 * compaction.inputBytes() + index.unflushedBytes() + diskReserve;
         long usable = fileSystem.usableSpace(directory, needed);
         boolean room = usable >= needed;
-        if (!room) {
-            LOG.warn(
-                    "too little disk space to compact: {} bytes are free, {} are needed; reads become slower until"
-                            + " there is more",
-                    usable,
-                    needed);
-        }
-        index.setCompactionBlocked(!room || compacting.problem() != null);
-        return room;
+        index.setCompactionBlocked(!room || compacting.keepsFailing());
+        return room
+                ? null
+                : "too little disk space: " + usable + " bytes are free, " + needed
+                        + " are needed; reads become slower until there is more";
     }
 
     private void compact(Compaction compaction) throws IOException {
@@ -370,15 +347,13 @@ public final class IndexMaintenance {
 
     /** Called between the entries of a compaction. Flushes waiting memtables first, so that writers need not wait. */
     private boolean pauseCompaction() {
-        try {
-            while (!stopping && attempt(flushing, this::flushOldest)) {
-                // One memtable after the other.
-            }
-            while (!stopping && attempt(erasing, this::eraseSome)) {
-                // A compaction may take long, and values should be erased soon.
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        compacting.progress();
+        mending.progress();
+        while (flushing.attempt()) {
+            // One memtable after the other.
+        }
+        while (erasing.attempt()) {
+            // A compaction may take long, and values should be erased soon.
         }
         return stopping;
     }

@@ -30,7 +30,6 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,8 +69,6 @@ public final class LsmIndex implements AutoCloseable {
 
     @GuardedBy("monitor")
     private Runnable wakeMaintenance = () -> {};
-
-    private volatile Supplier<@Nullable String> problem = () -> null;
 
     /** Whether compactions fail or have too little disk space. */
     private volatile boolean compactionBlocked;
@@ -114,19 +111,11 @@ public final class LsmIndex implements AutoCloseable {
      * Sets who does the background work.
      *
      * @param wake called when there is something to flush or compact
-     * @param failing describes background work that keeps failing and is retried, or returns null
      */
-    void onWork(Runnable wake, Supplier<@Nullable String> failing) {
+    void onWork(Runnable wake) {
         synchronized (monitor) {
             wakeMaintenance = wake;
         }
-        problem = failing;
-    }
-
-    /** Describes background work that keeps failing and is retried, or returns null. */
-    @Nullable
-    public String problem() {
-        return problem.get();
     }
 
     public IndexState state() {

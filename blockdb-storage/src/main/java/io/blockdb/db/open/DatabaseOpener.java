@@ -197,7 +197,9 @@ public final class DatabaseOpener {
         LsmIndex index = held != null ? held : newIndex(version);
         LedgerPoint reached = version.reached();
         index.erasures().begin(version.erasuresDoneThrough());
-        IndexMaintenance maintenance = newMaintenance(index, ledger, version);
+        IndexMaintenance upkeep = new IndexMaintenance(
+                shared == null ? null : shared.threads(), fileSystem, directory, options, index, ledger, version);
+        IndexMaintenance maintenance = options.readOnly() ? null : upkeep;
         try {
             SystemTableLoader.checkLevel(ledger, index);
             if (maintenance != null) {
@@ -207,6 +209,7 @@ public final class DatabaseOpener {
             replay(ledger, index, reached == null ? Ledger.GENESIS : reached);
             SystemTableLoader.loadErasures(index, version);
             LedgerState state = state(ledger, index);
+            upkeep.listIn(state.duties());
             if (options.readOnly()) {
                 state.follow(
                         new ReadOnlyFollower(() -> newIndex(IndexVersion.empty()), directory, options, state, seen));
@@ -249,14 +252,6 @@ public final class DatabaseOpener {
         int openMax = options.readOnly() ? Integer.MAX_VALUE : options.openSstablesMax();
         SstableCache cache = new SstableCache(fileSystem, directory.root(), pages, openMax);
         return new LsmIndex(options, cache, shared == null ? null : shared.memtables(), version, this::deleteFile);
-    }
-
-    private @Nullable IndexMaintenance newMaintenance(LsmIndex index, Ledger ledger, IndexVersion version) {
-        if (options.readOnly()) {
-            return null;
-        }
-        return new IndexMaintenance(
-                shared == null ? null : shared.threads(), fileSystem, directory, options, index, ledger, version);
     }
 
     private void deleteFile(long number) {

@@ -3,10 +3,13 @@ package io.blockdb.db.proved;
 import io.blockdb.base.TableName;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.CopyProgress;
+import io.blockdb.db.DutyStatus.State;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Options;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.format.SystemTables;
@@ -25,21 +28,19 @@ import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The proved tables of an open database. They follow the ledger, so a write does nothing for them, and their failures
- * stop only proofs of state. A background thread looks at each of them once a second. It starts when the ledger reaches
+ * stop only proofs of state. A duty looks at each of them once a second. It starts when the ledger reaches
  * the level that has proved tables.
  *
  * <p>Threading: any thread.
@@ -47,7 +48,7 @@ import org.slf4j.LoggerFactory;
 public final class TableProvers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TableProvers.class);
 
-    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** The largest run that stays in memory. Those of one table have at most about twice as much together. */
     private static final long MEMORY_RUN_BYTES = 4 << 20;
@@ -62,12 +63,19 @@ public final class TableProvers implements AutoCloseable {
     /** Changed while holding this object. */
     private final Map<TableName, TableProver> tables = new ConcurrentHashMap<>();
 
-    private final Thread thread = new Thread(this::run, "blockdb-state");
-    private final AtomicBoolean started = new AtomicBoolean();
+    /** A table that fails must not slow down the others, so the pause does not grow. One merge is a long step. */
+    private final Duty duty = new Duty("proofs", "preparing proofs of state", this::round)
+            .every(INTERVAL)
+            .retryAfter(INTERVAL, INTERVAL)
+            .stuckAfter(Duration.ofHours(1))
+            .behind("entries", this::entriesBehind)
+            .check(State.FAILING, this::falseRoot)
+            .stoppedByOwner();
+
     private volatile boolean closed;
 
-    /** Why the last round of background work has failed, or null. */
-    private volatile @Nullable String failure;
+    /** The number of entries when the tables were listed. Only for {@link #round}. */
+    private long listed = -1;
 
     /** @param replication null if the database is written through its engine only */
     public TableProvers(
@@ -83,57 +91,61 @@ public final class TableProvers implements AutoCloseable {
         this.signing = signing;
         this.writes = writes;
         this.replication = options.readOnly() ? null : replication;
-        thread.setDaemon(true);
     }
 
     /** Begins the background work. */
     public void begin() {
+        state.duties().add(duty);
         if (replication != null) {
-            state.reportProblemsOf(this::problem);
             state.publication().addListener(this::published);
             published();
         }
     }
 
     private void published() {
-        if (state.level() >= StateTable.LEVEL && !started.get() && started.compareAndSet(false, true)) {
-            thread.start();
+        if (state.level() >= StateTable.LEVEL) {
+            duty.start();
         }
     }
 
-    private void run() {
-        long listed = -1;
-        boolean more = false;
-        while (!closed) {
-            if (!more) {
-                LockSupport.parkNanos(this, PAUSE_NANOS);
+    private StepResult round() throws IOException {
+        IOException failure = null;
+        try {
+            long entries = state.entries();
+            if (entries != listed) {
+                list();
+                listed = entries;
             }
-            more = false;
-            String failed = null;
-            try {
-                long entries = state.entries();
-                if (entries != listed && !closed) {
-                    list();
-                    listed = entries;
-                }
-            } catch (IOException | RuntimeException e) {
-                failed = "the proved tables cannot be listed: " + e.getMessage();
-            }
-            for (Map.Entry<TableName, TableProver> table : tables.entrySet()) {
-                try {
-                    more |= table.getValue()
-                            .maintain(Objects.requireNonNull(replication).leads());
-                } catch (RefusedException switchedOff) {
-                    listed = -1;
-                } catch (IOException | RuntimeException | OutOfMemoryError e) {
-                    failed = "there are no new proofs of table '" + table.getKey() + "': " + e.getMessage();
-                }
-            }
-            if (failed != null && failure == null && !closed) {
-                LOG.warn("{}; this is tried again", failed);
-            }
-            failure = failed;
+        } catch (IOException | RuntimeException e) {
+            failure = new IOException("the proved tables cannot be listed: " + e.getMessage(), e);
         }
+        boolean more = false;
+        for (Map.Entry<TableName, TableProver> table : tables.entrySet()) {
+            try {
+                more |= table.getValue()
+                        .maintain(Objects.requireNonNull(replication).leads());
+            } catch (RefusedException switchedOff) {
+                listed = -1;
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
+                failure = new IOException(
+                        "there are no new proofs of table '" + table.getKey() + "': " + e.getMessage(), e);
+            }
+        }
+        // A table that is catching up must not wait for the pause of one that fails.
+        if (failure != null && !more) {
+            throw failure;
+        }
+        return StepResult.moreIf(more);
+    }
+
+    /** What the runs of the slowest table lack. A reader does not open them. */
+    private long entriesBehind() {
+        if (replication == null && state.level() >= StateTable.LEVEL) {
+            return -1;
+        }
+        long entries = state.entries();
+        return entries
+                - tables.values().stream().mapToLong(TableProver::reached).reduce(entries, Math::min);
     }
 
     /** Opens the tables that are proved now, and deletes the runs of all others. */
@@ -264,34 +276,24 @@ public final class TableProvers implements AutoCloseable {
         return signing.cosign(other, confirmation);
     }
 
-    /** Describes a false root or background work that fails, or returns null. */
-    private @Nullable String problem() {
+    /** Describes a false root, or returns null. */
+    private @Nullable String falseRoot() {
         return tables.values().stream()
                 .map(TableProver::problem)
                 .filter(Objects::nonNull)
                 .findAny()
-                .orElse(failure);
+                .orElse(null);
     }
 
     /** Ends the background work and saves the runs. A failure only makes the next open read more. */
     @Override
     public void close() {
+        duty.cancel();
         synchronized (this) {
             closed = true;
         }
         tables.values().forEach(TableProver::stop);
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            LockSupport.unpark(thread);
-            try {
-                thread.join(10);
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        duty.stop();
         tables.forEach((name, table) -> {
             try {
                 table.close(true);

@@ -8,6 +8,8 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.find.ParsedQuery;
@@ -29,15 +31,14 @@ import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -75,8 +76,6 @@ public final class FieldIndexes implements AutoCloseable {
 
     private static final long FLUSHED_AT_CLOSE_BYTES_MIN = 1 << 20;
 
-    private static final long PAUSE_AFTER_FAILURE_NANOS = 1_000_000_000;
-
     private final LedgerState state;
     private final DataDirectory data;
     private final Options options;
@@ -94,9 +93,12 @@ public final class FieldIndexes implements AutoCloseable {
     /** Fair, so that a search gets its turn while another index is built. */
     private final Lock adding = new ReentrantLock(true);
 
-    private final Thread thread = new Thread(this::run, "blockdb-find");
-
-    private final AtomicBoolean started = new AtomicBoolean();
+    /** It ends after the writes, which may wait for it. One compaction of a large index is a long step. */
+    private final Duty duty = new Duty("field_indexes", "updating the indexes of fields", this::advance)
+            .retryAfter(Duration.ofSeconds(1), Duration.ofSeconds(1))
+            .stuckAfter(Duration.ofHours(1))
+            .behind("entries", this::entriesBehind)
+            .stoppedByOwner();
 
     private volatile boolean closed;
 
@@ -105,12 +107,13 @@ public final class FieldIndexes implements AutoCloseable {
         this.data = directory;
         this.options = options;
         this.directory = directory.index();
-        thread.setDaemon(true);
     }
 
     /** Begins the background work that needs the whole database: these indexes, and erasing. */
     public void begin() {
+        state.duties().add(duty);
         if (!options.readOnly()) {
+            duty.start();
             state.publication().addListener(this::published);
         }
         state.index().erasures().begins(state::entries, this::erase);
@@ -140,39 +143,27 @@ public final class FieldIndexes implements AutoCloseable {
 
     /** Lets the background thread add what the indexes lack. */
     void wake() {
-        if (!closed && !options.readOnly()) {
-            if (started.compareAndSet(false, true)) {
-                thread.start();
-            }
-            LockSupport.unpark(thread);
-        }
+        duty.wake();
     }
 
-    private void run() {
-        int failures = 0;
-        while (!closed) {
-            try {
-                boolean more = false;
-                long entries = state.published().entries();
-                for (DeclaredIndex each : current().values()) {
-                    more |= add(each, entries, PATIENT);
-                    more |= maintain(each);
-                }
-                failures = 0;
-                if (!more && !closed) {
-                    LockSupport.park(this);
-                }
-            } catch (IOException | RuntimeException e) {
-                if (!closed) {
-                    failures++;
-                    if (Integer.bitCount(failures) == 1) { // the 1st, 2nd, 4th, 8th … in a row
-                        LOG.warn("an index of fields could not be updated, and this is tried again: {}", e.toString());
-                    }
-
-                    LockSupport.parkNanos(this, PAUSE_AFTER_FAILURE_NANOS);
-                }
-            }
+    private StepResult advance() throws IOException {
+        boolean more = false;
+        long entries = state.published().entries();
+        for (DeclaredIndex each : current().values()) {
+            more |= add(each, entries, PATIENT);
+            more |= maintain(each);
         }
+        return StepResult.moreIf(more);
+    }
+
+    /** What the slowest index lacks. A reader has no duty that opens the indexes. */
+    private long entriesBehind() throws IOException {
+        long entries = state.published().entries();
+        long slowest = entries;
+        for (DeclaredIndex each : (options.readOnly() ? current() : declared).values()) {
+            slowest = Math.min(slowest, each.index().reached().entries());
+        }
+        return entries - slowest;
     }
 
     /** Whether a failure says that the files of an index are damaged. */
@@ -516,19 +507,9 @@ public final class FieldIndexes implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        duty.cancel();
         declared.values().forEach(each -> each.index().stop());
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            LockSupport.unpark(thread);
-            try {
-                thread.join(10);
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        duty.stop();
         for (DeclaredIndex each : declared.values()) {
             try {
                 if (!state.hasFailed()

@@ -1,13 +1,15 @@
 package io.blockdb.db.signing;
 
 import io.blockdb.db.CannotSignException;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.proof.KeyHolder;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A signer outside the process, with what one database knows about it: its public keys, and whether it works.
  *
- * <p>After a failed call, further calls fail at once, and a thread tests the signer until it works again. Otherwise
+ * <p>After a failed call, further calls fail at once, and a duty tests the signer until it works again. Otherwise
  * every request for a proof would wait for the time limit, and such requests would take the threads that writes need.
  *
  * <p>Threading: any thread.
@@ -25,15 +27,10 @@ import org.slf4j.LoggerFactory;
 final class ExternalSigner implements KeyHolder {
     private static final Logger LOG = LoggerFactory.getLogger(ExternalSigner.class);
 
-    private static final long TEST_MILLIS = 30_000;
-    private static final long RETRY_MILLIS_MIN = 100;
-    private static final long RETRY_MILLIS_MAX = 10_000;
-
     /** How long the first report of health waits for the first test. */
     private static final long FIRST_TEST_MILLIS = 500;
 
     private final KeyHolder holder;
-    private final Semaphore wakeUp = new Semaphore(0);
     private final CountDownLatch tested = new CountDownLatch(1);
     private final AtomicInteger calls = new AtomicInteger();
 
@@ -44,12 +41,7 @@ final class ExternalSigner implements KeyHolder {
     private volatile @Nullable String failure;
 
     /** Null if nobody watches. Then every call goes to the signer. */
-    private volatile @Nullable Runnable whenBack;
-
-    private volatile boolean stopped;
-
-    /** Guarded by this. */
-    private boolean started;
+    private volatile @Nullable Duty tests;
 
     ExternalSigner(KeyHolder holder) {
         this.holder = holder;
@@ -137,20 +129,22 @@ final class ExternalSigner implements KeyHolder {
     }
 
     private <T> T call(Call<T> call) throws CannotSignException {
-        if (whenBack != null) {
+        Duty watching = tests;
+        if (watching != null) {
             requireWorking();
         }
         calls.incrementAndGet();
         try {
             T result = call.run();
-            if (whenBack == null) {
+            if (watching == null) {
                 failure = null;
             }
             return result;
         } catch (IOException | RuntimeException e) {
             String reason = failed(e);
-            if (!start()) {
-                wakeUp.release();
+            if (watching != null) {
+                watching.start();
+                watching.wake();
             }
             throw new CannotSignException(reason, e);
         } finally {
@@ -160,7 +154,7 @@ final class ExternalSigner implements KeyHolder {
 
     private String failed(Throwable e) {
         String reason = "the signer " + holder + " does not work: " + (e instanceof IOException ? e.getMessage() : e);
-        if (whenBack != null && !reason.equals(failure)) {
+        if (tests != null && failure == null) {
             LOG.warn("{}", reason);
         }
         failure = reason;
@@ -169,15 +163,29 @@ final class ExternalSigner implements KeyHolder {
 
     // ---- Watching
 
-    /** From now on a failure starts the thread. It runs {@code back} when the signer works again. */
-    void watch(Runnable back) {
-        whenBack = back;
+    /**
+     * From now on a failure starts the tests. Returns their duty.
+     *
+     * @param back runs when the signer works again
+     */
+    Duty watch(String name, Runnable back) {
+        Duty duty = new Duty(name, "testing the " + name.replace('_', ' '), () -> test(back))
+                .every(Duration.ofSeconds(30))
+                .retryAfter(Duration.ofMillis(100), Duration.ofSeconds(10))
+                .stoppedByOwner();
+        tests = duty;
+        return duty;
     }
 
     /** Starts the regular tests, so that an outage shows although nothing is signed. */
     void keepTesting() {
+        Duty watching = tests;
+        if (watching == null || !watching.start()) {
+            return;
+        }
+        watching.wake();
         try {
-            if (start() && !tested.await(FIRST_TEST_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (!tested.await(FIRST_TEST_MILLIS, TimeUnit.MILLISECONDS)) {
                 LOG.debug("the signer {} has not answered yet", holder);
             }
         } catch (InterruptedException e) {
@@ -185,60 +193,30 @@ final class ExternalSigner implements KeyHolder {
         }
     }
 
-    /** Ends the thread after its current test, without waiting for that. */
+    /** Ends the tests after the current one, without waiting for that. */
     void stop() {
-        stopped = true;
-        wakeUp.release();
-    }
-
-    /** Returns whether this call has started the thread. */
-    private synchronized boolean start() {
-        Runnable back = whenBack;
-        if (started || stopped || back == null) {
-            return false;
-        }
-        started = true;
-        Thread thread = new Thread(() -> run(back), "blockdb-signer");
-        thread.setDaemon(true);
-        thread.start();
-        return true;
-    }
-
-    private void run(Runnable back) {
-        long retry = RETRY_MILLIS_MIN;
-        try {
-            while (!stopped) {
-                wakeUp.drainPermits();
-                boolean works = test(back);
-                tested.countDown();
-                if (stopped || (works && !wakeUp.tryAcquire(TEST_MILLIS, TimeUnit.MILLISECONDS))) {
-                    retry = RETRY_MILLIS_MIN;
-                } else {
-                    // The pause also grows if the tests succeed and the real calls fail.
-                    TimeUnit.MILLISECONDS.sleep(stopped ? 0 : retry);
-                    retry = Math.min(2 * retry, RETRY_MILLIS_MAX);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        Duty watching = tests;
+        if (watching != null) {
+            watching.cancel();
         }
     }
 
-    private boolean test(Runnable back) {
+    private StepResult test(Runnable back) throws CannotSignException {
         try {
             List<byte[]> keys = list();
             byte[] used = usedLast;
             KeyHolder.test(holder, used != null && has(used) ? used : keys.get(keys.size() - 1));
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            failed(e);
-            return false;
+            throw new CannotSignException(failed(e), e);
+        } finally {
+            tested.countDown();
         }
         if (failure != null) {
             failure = null;
             LOG.info("the signer {} works again", holder);
             back.run();
         }
-        return true;
+        return StepResult.DONE;
     }
 
     @Override

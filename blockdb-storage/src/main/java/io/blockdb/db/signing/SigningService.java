@@ -5,10 +5,14 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.CheckpointPendingException;
+import io.blockdb.db.DutyStatus.State;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Options;
 import io.blockdb.db.Replication;
+import io.blockdb.db.duty.Duties;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.proof.Checkpoint;
@@ -17,6 +21,7 @@ import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateConfirmation;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,31 +49,53 @@ public final class SigningService {
     private final Checkpointer checkpointer;
     private final ReceiptFactory receipts;
     private final KeyRotator rotator;
-    private final @Nullable CheckpointScheduler interval;
+    private final Duty duty;
+
+    /** Whether the duty signs at an interval. */
+    private final boolean periodic;
 
     public SigningService(
             DataDirectory directory,
             Options options,
             OpenLedger open,
             SystemTableWriter writes,
-            @Nullable Replication replication) {
+            @Nullable Replication replication,
+            Duties duties) {
         this.open = open;
         this.options = options;
         this.replication = replication;
         this.checkpointer = new Checkpointer(open, options, directory, replication);
         this.receipts = new ReceiptFactory(open);
         this.rotator = new KeyRotator(open, writes, checkpointer, receipts, options);
-        this.interval = replication != null && !options.readOnly() && options.checkpointIntervalMillis() > 0
-                ? new CheckpointScheduler(checkpointer, options.checkpointIntervalMillis())
-                : null;
-        checkpointer.files().signers().forEach(signer -> signer.watch(this::onSignerRecovered));
+        this.periodic = replication != null && !options.readOnly() && options.checkpointIntervalMillis() > 0;
+        this.duty = duties.add(new Duty("signing", "signing checkpoints", this::signNewBlocks)
+                .every(Duration.ofMillis(options.checkpointIntervalMillis()))
+                .retryAfter(Duration.ofSeconds(1), Duration.ofSeconds(10))
+                .overdueAfter(Duration.ofHours(1))
+                .behind("blocks", this::unsignedBlocks)
+                .check(State.FAILING, this::keyProblem));
+        KeyFiles files = checkpointer.files();
+        for (ExternalSigner signer : files.signers()) {
+            // What an outage has left unsigned does not wait for the next interval.
+            duties.add(signer.watch(signer.equals(files.signer()) ? "signer" : "previous_signer", duty::wake));
+        }
+        if (periodic) {
+            duty.start();
+        }
     }
 
-    /** Signs what the outage has left unsigned, without waiting for the next interval. */
-    private void onSignerRecovered() {
-        if (interval != null) {
-            interval.wake();
-        }
+    private StepResult signNewBlocks() throws IOException {
+        checkpointer.checkpointUnless(() -> {
+            duty.progress();
+            return duty.isCancelled();
+        });
+        return StepResult.DONE;
+    }
+
+    private long unsignedBlocks() throws IOException {
+        long signed = newestSize();
+        LedgerPoint head = open.ledger().head();
+        return head == null ? 0 : Math.max(0, head.blocks() - signed);
     }
 
     /** As {@code BlockDb.checkpoint}. */
@@ -146,11 +173,10 @@ public final class SigningService {
                             + " entries, and the database was opened read-only. Open it for writing to sign one.");
         }
         requireReplication();
-        CheckpointScheduler signer = interval;
-        if (signer != null) {
+        if (periodic) {
             long bytes = checkpointer.bytesToReadBack();
             if (bytes > WAIT_BYTES_MAX) {
-                signer.wake();
+                duty.wake();
                 throw new CheckpointPendingException("the checkpoint that covers entry " + sequence + " is being made: "
                         + bytes
                         + " bytes are read back and checked before they are signed. Try again later, or sign one"
@@ -173,8 +199,8 @@ public final class SigningService {
     /** As {@code Stats.signingProblem}. */
     @Nullable
     public String problem() {
-        String key = replication == null || options.readOnly() ? null : keyProblem();
-        return key != null || interval == null ? key : interval.refusal();
+        String key = keyProblem();
+        return key != null ? key : duty.failure();
     }
 
     /**
@@ -182,6 +208,9 @@ public final class SigningService {
      * tested in the background.
      */
     private @Nullable String keyProblem() {
+        if (replication == null || options.readOnly()) {
+            return null;
+        }
         checkpointer.files().signers().forEach(ExternalSigner::keepTesting);
         try {
             open.index().checkReadable(); // without the index, finding the keys reads the whole ledger
@@ -268,22 +297,9 @@ public final class SigningService {
         return signed;
     }
 
-    /** Ends the thread that signs, so that the database can be closed. */
+    /** Ends the tests of the signers, so that the database can be closed. */
     public void stop() {
         checkpointer.files().signers().forEach(ExternalSigner::stop);
-        CheckpointScheduler signer = interval;
-        boolean interrupted = false;
-        for (boolean ended = signer == null; !ended && signer != null; ) {
-            try {
-                signer.stop();
-                ended = true;
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /**

@@ -7,6 +7,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Timings;
+import io.blockdb.db.duty.Duties;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.index.OpenLedger;
@@ -20,8 +21,8 @@ import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.SegmentCreationException;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.locks.Lock;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,7 @@ public final class LedgerState implements OpenLedger {
     private final Lock commitLock;
 
     private final VisibilityTracker publication;
+    private final Duties duties = new Duties();
 
     /** Changed under {@link #commitLock}. */
     private volatile int level;
@@ -56,8 +58,6 @@ public final class LedgerState implements OpenLedger {
     private volatile Position syncedPosition;
     private volatile @Nullable Throwable failure;
     private volatile boolean stopped;
-
-    private volatile Supplier<@Nullable String> provingProblem = () -> null;
 
     /** Null if the database is open for writing. */
     private volatile @Nullable Refresher follower;
@@ -121,6 +121,11 @@ public final class LedgerState implements OpenLedger {
 
     public TableCatalog catalog() {
         return catalog;
+    }
+
+    /** The background work of the database. */
+    public Duties duties() {
+        return duties;
     }
 
     public Timings timings() {
@@ -361,21 +366,9 @@ public final class LedgerState implements OpenLedger {
         return cause != null ? cause : index.failure();
     }
 
-    /** Sets what describes a problem of the proved tables. */
-    public void reportProblemsOf(Supplier<@Nullable String> proving) {
-        provingProblem = proving;
-    }
-
     /** As {@code Engine.upkeepProblem}. */
     public @Nullable String maintenanceProblem() {
-        IOException tree = readOnly ? null : ledger.tree().failure();
-        String problem = index.problem();
-        if (tree == null && problem == null) {
-            return provingProblem.get();
-        }
-        return tree == null || problem != null
-                ? problem
-                : "there are no proofs until the ledger tree is rebuilt: " + tree.getMessage();
+        return duties.problemOf(Set.of("flush", "erasure", "ledger_tree", "compaction", "proofs"));
     }
 
     /** Accepts no more proposals because the database is being closed. Waits for a proposal that is being applied. */

@@ -29,6 +29,15 @@ groups:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} knows no leader of its cluster"
           description: "A majority of the members must be up and reach each other. Until then there are no writes and no current reads."
 
+      - alert: BlockDBDutyProblem
+        expr: blockdb_duty_problem == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: the duty {{ $labels.duty }} does not get its work done"
+          description: "It is paused, failing, stuck, overdue or stopped. 'blockdb-cli doctor --url' gives the reason."
+
       - alert: BlockDBAnchorInconsistent
         expr: blockdb_anchor_inconsistent == 1
         labels:

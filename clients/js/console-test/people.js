@@ -140,3 +140,16 @@ test("every page is accessible in light and dark, and fits a phone", async (t) =
     await mustBeAccessible(page, path);
   }
 });
+
+test("the overview puts a duty with a problem above its folded table", async (t) => {
+  const server = await single;
+  const page = await tab(t, server, server.token);
+  await visit(page, "");
+  assert.match(await textOf(page), /Background work No duty has a problem/);
+  /** @type {{duties: object[]}} */
+  const real = await server.admin.request("/stats/duties");
+  const paused = { ...real.duties[0], work: "erasing old values", state: "paused", problem: true, error: "no clock" };
+  await page.route(server.url + "/stats/duties", (asked) => asked.fulfill({ json: { duties: [paused] } }));
+  await visit(page, "");
+  assert.match(await textOf(page), /1 duty has a problem.* Erasing old values: paused\. No clock/);
+});

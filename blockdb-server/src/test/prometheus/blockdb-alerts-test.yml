@@ -226,3 +226,20 @@ tests:
             exp_annotations:
               summary: "c was stuck and has restarted Raft"
               description: "Its log has the messages from before. Please report them, because the cause is not known."
+
+  - name: a duty that fails for three minutes, and one that stays paused
+    interval: 1m
+    input_series:
+      - series: blockdb_duty_problem{job="blockdb", instance="a", duty="backup"}
+        values: 0+0x3 1+0x2 0+0x5
+      - series: blockdb_duty_problem{job="blockdb", instance="a", duty="retention", shard="2"}
+        values: 0 1+0x10
+    alert_rule_test:
+      - {eval_time: 5m, alertname: BlockDBDutyProblem}
+      - eval_time: 6m
+        alertname: BlockDBDutyProblem
+        exp_alerts:
+          - exp_labels: {severity: warning, job: blockdb, instance: a, duty: retention, shard: "2"}
+            exp_annotations:
+              summary: "a (shard 2): the duty retention does not get its work done"
+              description: "It is paused, failing, stuck, overdue or stopped. 'blockdb-cli doctor --url' gives the reason."

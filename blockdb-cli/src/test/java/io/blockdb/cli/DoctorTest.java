@@ -4,12 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
 import io.blockdb.cli.doctor.LatencyHistogram;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.io.Environment;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,6 +48,27 @@ final class DoctorTest {
         assertTrue(section(doctor, "Directory").contains(cli.directory().toString()), doctor);
         assertTrue(doctor.contains("blockdb-cli") && doctor.contains("JVM") && doctor.contains("open files"), doctor);
         assertTrue(doctor.matches("(?s).*\nNo problem, [0-9]+ warnings?\\.\n"), doctor);
+    }
+
+    @Test
+    void valuesThatNobodyHasErasedAreAProblemOfTheirDuty() throws Exception {
+        Environment now = Environment.system();
+        long past = now.clock().micros() - Duration.ofDays(10).toNanos() / 1000;
+        Options then =
+                Options.defaults().withEnvironment(new Environment(now.fileSystem(), () -> past, now.randomness()));
+        try (BlockDb db = BlockDb.open(cli.directory(), then)) {
+            TableName visits = TableName.of("visits");
+            db.createTable(visits, TablePolicy.VERSIONED, true);
+            db.retention().eraseAfter(visits, Duration.ofDays(1), "");
+            db.put(visits, new byte[] {'k'}, new byte[] {'v'});
+        }
+        CliHarness.Result result = cli.run("doctor");
+        assertEquals(ExitCode.NO, result.exit());
+        assertTrue(
+                section(result.out(), "Duties").matches("(?s).*\n  ✗ retention +overdue;.* due for 9 days.*"),
+                result.out());
+        cli.run("erase", "--due").done();
+        assertTrue(section(cli.run("doctor").done(), "Duties").matches("(?s).*\n  ✓ retention +off\\b.*"));
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.blockdb.server.http.routes.MonitoringSources;
 import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.LedgerServices;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.EmbeddedNode;
@@ -51,6 +52,7 @@ record ServerInstance(
         CallerAuthenticator gate,
         MemoryBudget memory,
         Feed feed,
+        NodeDuties duties,
         BackupTask backup,
         AnchorScheduler anchors,
         WitnessSetup witnesses,
@@ -90,10 +92,11 @@ record ServerInstance(
         Node node =
                 startNode(config, handles.options(config).withTimings(timings).withEnvironment(environment));
         MemoryBudget memory = MemoryBudget.ofHeap();
-        Metrics metrics = new Metrics(node, timings, warnings, Version.number());
+        NodeDuties duties = new NodeDuties(node);
+        Metrics metrics = new Metrics(node, timings, warnings, duties, Version.number());
         Feed feed = Feed.of(node, FeedLimits.of(config), memory);
         feed.bindTo(metrics);
-        BackupTask backup = new BackupTask(node, config);
+        BackupTask backup = new BackupTask(node, config, duties);
         backup.bindTo(metrics, warnings);
         metrics.gauge("blockdb_client_memory_bytes", "Memory that is held for clients.", memory::taken);
         metrics.gauge("blockdb_client_memory_limit_bytes", "Memory that may be held for clients.", memory::max);
@@ -105,7 +108,7 @@ record ServerInstance(
                         "Unix time at which the server's certificate expires.",
                         () -> expiry(shown.get()));
             }
-            AnchorScheduler anchors = new AnchorScheduler(config, node, environment, witnesses.anchors());
+            AnchorScheduler anchors = new AnchorScheduler(config, node, environment, witnesses.anchors(), duties);
             anchors.bindTo(metrics, warnings);
             CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.steady(), clock);
             MonitoringSources monitoring =
@@ -117,7 +120,8 @@ record ServerInstance(
                     clock,
                     warnings,
                     config.get(DatabaseSettings.BACKUP_DIR).orElse(null),
-                    backup);
+                    backup,
+                    duties);
             SharedPortResources traffic = SharedPortResources.of(config, metrics);
             GrpcServer grpc = new GrpcServer(
                     config,
@@ -147,6 +151,7 @@ record ServerInstance(
                     authenticator,
                     memory,
                     feed,
+                    duties,
                     backup,
                     anchors,
                     witnesses,
@@ -160,6 +165,7 @@ record ServerInstance(
             try (node;
                     metrics;
                     feed;
+                    duties;
                     backup) {
                 throw e;
             }
@@ -209,6 +215,7 @@ record ServerInstance(
         try (metrics;
                 witnesses;
                 node;
+                duties;
                 backup) {
             anchors.close();
             feed.close();

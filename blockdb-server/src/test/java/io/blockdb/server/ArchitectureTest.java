@@ -118,6 +118,7 @@ class ArchitectureTest {
             "io.blockdb.tls",
             "io.blockdb.witness",
             "io.blockdb.signers",
+            "io.blockdb.db.duty",
             "io.blockdb.db");
 
     @Test

@@ -3,6 +3,7 @@ package io.blockdb.cli.database;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.CopyProgress;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.Operation;
 import io.blockdb.imports.ImportDatabase;
@@ -100,6 +101,11 @@ public interface Database extends ImportDatabase {
 
     /** Sizes, counts and heights. */
     DatabaseStatistics statistics() throws IOException;
+
+    /** The background work of this process. A server reports its own with its health. */
+    default List<DutyStatus> duties() throws IOException {
+        return List.of();
+    }
 
     // ---- Proving
 

@@ -10,6 +10,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.Commit;
 import io.blockdb.db.CopyProgress;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
@@ -150,6 +151,11 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     @Override
     public void refresh() throws IOException {
         db.refresh();
+    }
+
+    @Override
+    public List<DutyStatus> duties() {
+        return db.duties();
     }
 
     @Override

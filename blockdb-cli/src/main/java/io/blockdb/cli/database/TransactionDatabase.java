@@ -6,6 +6,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
 import io.blockdb.db.CopyProgress;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.Operation;
@@ -123,6 +124,11 @@ public final class TransactionDatabase implements Database {
     @Override
     public void requireWhole() throws IOException {
         outside.requireWhole();
+    }
+
+    @Override
+    public List<DutyStatus> duties() throws IOException {
+        return outside.duties();
     }
 
     @Override

@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 /** {@code doctor}: collects what somebody needs to know to help with a problem. */
 @Command(
         name = "doctor",
-        description = "Look for problems: versions, limits, disk, locks, database, settings.",
+        description = "Look for problems: versions, limits, disk, locks, database, duties, settings.",
         footer = {
             "",
             "Opens the database read-only and changes nothing. Also works if the database is damaged or missing.",
@@ -62,6 +62,7 @@ public final class DoctorCommand extends BaseCommand {
             }
             if (!root().remote()) {
                 findings.addAll(SignerFindings.all(root().options(), database()));
+                findings.addAll(DutyFindings.of(database()));
             }
         } catch (UsageException e) {
             findings.add(Finding.problem("database", "settings", ErrorReport.text(e), "correct or unset it"));

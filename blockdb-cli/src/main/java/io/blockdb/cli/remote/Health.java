@@ -4,6 +4,8 @@ import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.Clocks;
+import io.blockdb.db.DutyStatus;
+import io.blockdb.proof.MalformedException;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param height the height of its newest block, or -1 if there is none
  * @param entries number of its entries
  * @param time the time from which it counts lifetimes, in microseconds since the Unix epoch
+ * @param duties its background work; empty if it is of an older release
  */
 public record Health(
         String status,
@@ -26,7 +29,55 @@ public record Health(
         List<String> warnings,
         long height,
         long entries,
-        long time) {
+        long time,
+        List<ReportedDuty> duties) {
+    /**
+     * As {@link DutyStatus}. The state is text, because a newer server may know more states.
+     *
+     * @param place the shard and its member; empty without shards
+     */
+    public record ReportedDuty(
+            String name,
+            String place,
+            String state,
+            boolean problem,
+            long lastSuccess,
+            long behind,
+            String unit,
+            @Nullable String error) {
+        /** A duty of this process. */
+        public static ReportedDuty of(DutyStatus duty) {
+            return new ReportedDuty(
+                    duty.name(),
+                    "",
+                    duty.state().toString(),
+                    duty.state().isProblem(),
+                    duty.lastSuccess(),
+                    duty.behind(),
+                    duty.unit(),
+                    duty.error());
+        }
+
+        private static List<ReportedDuty> allOf(ResponseFields report) throws IOException, MalformedException {
+            return report.objectsIfAny(
+                    "duties",
+                    duty -> new ReportedDuty(
+                            duty.text("name"),
+                            duty.has("shard") ? "shard " + duty.number("shard") + " on " + duty.text("node_id") : "",
+                            duty.text("state"),
+                            duty.isTrue("problem"),
+                            duty.number("last_success"),
+                            duty.number("behind"),
+                            duty.text("unit"),
+                            duty.textOrNull("error")));
+        }
+    }
+
+    /** Asks a server for its duties with their errors, which needs the right to audit. */
+    public static ApiCall<List<ReportedDuty>> dutiesCall() {
+        return AdminCalls.report("/stats/duties").map(ReportedDuty::allOf);
+    }
+
     /** Whether the server reads and writes. */
     public boolean isHealthy() {
         return status.equals("healthy");
@@ -54,6 +105,7 @@ public record Health(
                         fields.items("warnings", String.class),
                         fields.number("blockchain_height"),
                         fields.number("total_records", 0),
-                        time(fields)));
+                        time(fields),
+                        ReportedDuty.allOf(fields)));
     }
 }

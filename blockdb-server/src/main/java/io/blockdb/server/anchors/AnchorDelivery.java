@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchoredCheckpoint;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.proof.Checkpoint;
 import java.io.IOException;
 import java.time.Duration;
@@ -11,7 +13,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,26 +24,28 @@ import org.slf4j.LoggerFactory;
  */
 final class AnchorDelivery {
     private static final Logger LOG = LoggerFactory.getLogger(AnchorDelivery.class);
-    private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     final Anchor anchor;
+    final Duty duty;
     private final AnchoredLedger ledger;
     private final String address;
-    private final long longestPause;
 
     private volatile AnchorFailure failure = AnchorFailure.NONE;
     private volatile boolean checked;
-    private long pause;
-    private long failedAt;
 
-    AnchorDelivery(Anchor anchor, AnchoredLedger ledger, Duration interval) {
+    /** @param look how often it looks for a new checkpoint */
+    AnchorDelivery(Anchor anchor, AnchoredLedger ledger, Duration look, Duration interval) {
         this.anchor = anchor;
         this.ledger = ledger;
         this.address = UUID.nameUUIDFromBytes(anchor.address().getBytes(UTF_8))
                 .toString()
                 .replace("-", "")
                 .substring(0, 16);
-        this.longestPause = interval.toNanos();
+        this.duty = new Duty("anchor:" + anchor.name(), "sending checkpoints to " + anchor.name(), this::attempt)
+                .every(look)
+                .retryAfter(Duration.ofSeconds(1), interval)
+                .awaitedWhen(() -> ledger.offered() == null)
+                .behind("blocks", () -> Math.max(0, ledger.blocks() - acceptedBlocks()));
     }
 
     /** The newest checkpoint that the anchor has accepted, or null. */
@@ -57,18 +60,19 @@ final class AnchorDelivery {
         return null;
     }
 
-    /** Sends the ledger's checkpoint, unless the anchor has it or a pause is not over. */
-    void attempt() {
+    private long acceptedBlocks() {
+        AnchoredCheckpoint accepted = accepted();
+        return accepted == null ? 0 : accepted.size();
+    }
+
+    /** Sends the ledger's checkpoint, unless the anchor has it. */
+    private StepResult attempt() throws IOException {
         Checkpoint checkpoint = ledger.offered();
         if (checkpoint == null) {
             checked = false;
-            return;
+            return StepResult.STANDBY;
         }
-        AnchoredCheckpoint accepted = accepted();
-        long size = accepted == null ? 0 : accepted.size();
-        if (pause > 0 && System.nanoTime() - failedAt < pause) {
-            return;
-        }
+        long size = acceptedBlocks();
         try {
             AnchorSubmission submission = ledger.submission(checkpoint, size);
             if (!checked) {
@@ -81,27 +85,19 @@ final class AnchorDelivery {
                         new AnchorAcceptance(anchor.kind(), anchor.name(), address, ledger.now(), evidence);
                 ledger.add(new AnchoredCheckpoint(checkpoint, List.of(acceptance)));
             }
-            pause = 0;
-            report(AnchorFailure.NONE);
+            failure = AnchorFailure.NONE;
+            return StepResult.DONE;
         } catch (IOException | RuntimeException e) {
-            failedAt = System.nanoTime();
-            pause = Math.min(longestPause, Math.max(FIRST_PAUSE_NANOS, 2 * pause));
-            // An outage must not end an alarm.
-            if (!ledger.isClosed() && (e instanceof InconsistentException || !failure.alarm())) {
-                report(AnchorFailure.of(e));
+            AnchorFailure before = failure;
+            AnchorFailure now = AnchorFailure.of(e);
+            if (now.alarm() && !before.alarm()) {
+                LOG.error("anchor {} knows another history of {}: {}", anchor.name(), ledger, now.problem());
             }
-        }
-    }
-
-    private void report(AnchorFailure now) {
-        AnchorFailure before = failure;
-        failure = now;
-        if (now.alarm() && !before.alarm()) {
-            LOG.error("anchor {} knows another history of {}: {}", anchor.name(), ledger, now.problem());
-        } else if (!now.problem().isEmpty() && before.problem().isEmpty()) {
-            LOG.warn("anchor {} does not take the checkpoints of {}: {}", anchor.name(), ledger, now.problem());
-        } else if (now.problem().isEmpty() && !before.problem().isEmpty()) {
-            LOG.info("anchor {} takes the checkpoints of {} again", anchor.name(), ledger);
+            // An outage must not end an alarm.
+            if (!ledger.isClosed() && (now.alarm() || !before.alarm())) {
+                failure = now;
+            }
+            throw new IOException(now.problem(), e);
         }
     }
 

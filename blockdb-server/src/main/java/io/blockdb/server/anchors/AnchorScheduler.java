@@ -4,11 +4,13 @@ import io.blockdb.anchors.AnchorFiles;
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
+import io.blockdb.db.duty.Duty;
 import io.blockdb.io.Environment;
 import io.blockdb.server.config.AnchorSettings;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.Node;
 import io.blockdb.service.Task;
@@ -21,7 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -35,13 +37,10 @@ public final class AnchorScheduler implements AutoCloseable {
     /** How many stamps one answer has. */
     public static final int STAMPS_OF_PAGE = 20;
 
-    /** How often a thread looks for work. That costs no request. */
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
     private final List<AnchoredLedger> ledgers;
-    private final List<Thread> threads = new ArrayList<>();
-    private final long lookNanos;
-    private volatile boolean closed;
+
+    /** One for the checkpoints and one for each anchor. All ledgers share them. */
+    private final List<ScheduledExecutorService> threads = new ArrayList<>();
 
     /**
      * Prepares the anchors of the table {@code [anchors]}. Nothing is sent before {@link #start}.
@@ -49,28 +48,23 @@ public final class AnchorScheduler implements AutoCloseable {
      * @param further anchors that have settings of their own
      * @throws IOException if a setting names a file that cannot be used
      */
-    public AnchorScheduler(ServerConfig config, Node node, Environment environment, List<Anchor> further)
+    public AnchorScheduler(
+            ServerConfig config, Node node, Environment environment, List<Anchor> further, NodeDuties duties)
             throws IOException {
         List<Anchor> anchors = new ArrayList<>(configured(config, environment));
         anchors.addAll(further);
         Duration interval = config.get(AnchorSettings.INTERVAL);
-        this.lookNanos = Math.min(LOOK_NANOS, interval.toNanos());
         this.ledgers = IntStream.range(0, config.get(ClusterSettings.SHARDS))
                 .mapToObj(shard -> new AnchoredLedger(
                         shard, node, environment, config.get(DatabaseSettings.DATA_DIR), interval, anchors))
                 .toList();
         node.answerAbout(AnchorUpdate.TOPIC, this::answerMember);
         if (!anchors.isEmpty()) {
-            repeat(
-                    "blockdb-anchors",
-                    ledgers.stream().<Runnable>map(ledger -> ledger::poll).toList());
-        }
-        for (int i = 0; i < anchors.size(); i++) {
-            List<Runnable> attempts = new ArrayList<>();
-            for (AnchoredLedger ledger : ledgers) {
-                attempts.add(ledger.deliveries().get(i)::attempt);
+            threads.add(Duty.sharedThread("anchors"));
+            anchors.forEach(anchor -> threads.add(Duty.sharedThread("anchor-" + anchor.name())));
+            for (int shard = 0; shard < ledgers.size(); shard++) {
+                ledgers.get(shard).duties().forEach(duties.ofShard(shard)::add);
             }
-            repeat("blockdb-anchor-" + anchors.get(i).name(), attempts);
         }
     }
 
@@ -98,26 +92,15 @@ public final class AnchorScheduler implements AutoCloseable {
                         .encode()));
     }
 
-    private void repeat(String name, List<Runnable> steps) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        while (!closed) {
-                            steps.stream().takeWhile(step -> !closed).forEach(Runnable::run);
-                            TimeUnit.NANOSECONDS.sleep(lookNanos);
-                        }
-                    } catch (InterruptedException closing) {
-                        Thread.currentThread().interrupt();
-                    }
-                },
-                name);
-        thread.setDaemon(true);
-        threads.add(thread);
-    }
-
     /** Begins to send, as soon as a ledger is open. */
     public void start() {
-        threads.forEach(Thread::start);
+        for (AnchoredLedger ledger : ledgers) {
+            for (int i = 0; i < threads.size(); i++) {
+                Duty duty = ledger.duties().get(i);
+                Duty.start("anchors", threads.get(i), List.of(duty));
+                duty.wake();
+            }
+        }
     }
 
     /** Shows the state of the anchors as metrics and warnings. */
@@ -160,8 +143,8 @@ public final class AnchorScheduler implements AutoCloseable {
     /** Ends the requests in progress. What they would have brought is sent again after the next start. */
     @Override
     public void close() {
-        closed = true;
+        ledgers.forEach(ledger -> ledger.duties().forEach(Duty::cancel));
         ledgers.forEach(AnchoredLedger::close);
-        threads.forEach(Thread::interrupt);
+        threads.forEach(ScheduledExecutorService::shutdownNow);
     }
 }

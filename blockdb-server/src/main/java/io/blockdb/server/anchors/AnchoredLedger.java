@@ -4,6 +4,8 @@ import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchorFiles;
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.base.LedgerId;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.io.Environment;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.server.node.ClusterRole;
@@ -12,10 +14,12 @@ import io.blockdb.server.node.UnavailableException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +32,12 @@ import org.slf4j.LoggerFactory;
 final class AnchoredLedger {
     private static final Logger LOG = LoggerFactory.getLogger(AnchoredLedger.class);
 
+    /** How often the duties look for work. That costs no request. */
+    private static final Duration LOOK = Duration.ofMillis(250);
+
+    /** A new leader must not wait long because of what has failed before. */
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
+
     private final int shard;
     private final Node node;
     private final Node replica;
@@ -36,6 +46,7 @@ final class AnchoredLedger {
     private final long intervalNanos;
     private final List<AnchorDelivery> deliveries;
     private final LeaderPoller leaderPoller;
+    private final Duty polling;
 
     private volatile @Nullable AnchorFiles files;
     private volatile List<AnchoredCheckpoint> newest = List.of();
@@ -59,13 +70,24 @@ final class AnchoredLedger {
         this.dataDirectory = dataDirectory;
         this.intervalNanos = interval.toNanos();
         this.leaderPoller = new LeaderPoller(node, shard, interval);
+        Duration look = Collections.min(List.of(LOOK, interval));
+        this.polling = new Duty("anchoring", "taking checkpoints for the anchors", this::poll)
+                .every(look)
+                .retryAfter(Duration.ofSeconds(1), Collections.min(List.of(PAUSE_MAX, interval)))
+                .stuckAfter(Duration.ofHours(1));
         this.deliveries = anchors.stream()
-                .map(anchor -> new AnchorDelivery(anchor, this, interval))
+                .map(anchor -> new AnchorDelivery(anchor, this, look, interval))
+                .toList();
+    }
+
+    /** The duty that takes the checkpoints, and then that of each anchor. */
+    List<Duty> duties() {
+        return Stream.concat(Stream.of(polling), deliveries.stream().map(each -> each.duty))
                 .toList();
     }
 
     /** Offers a new checkpoint if it is time. A member that does not lead asks the leader what it has sent. */
-    void poll() {
+    private StepResult poll() throws IOException {
         try {
             long blocks = AnchorSubmission.blocks(replica);
             held = true;
@@ -76,31 +98,37 @@ final class AnchoredLedger {
             }
             ClusterRole role = replica.clusterRole();
             if (role != null && !role.leads()) {
-                offered = null;
+                withdraw();
                 failure = AnchorFailure.NONE;
                 follow();
-            } else {
-                offer(blocks);
+                return StepResult.STANDBY;
             }
+            offer(blocks);
+            return StepResult.DONE;
         } catch (UnavailableException e) {
-            offered = null;
+            withdraw();
             held = false;
+            return StepResult.STANDBY;
         } catch (IOException | RuntimeException e) {
-            AnchorFailure before = failure;
             failure = AnchorFailure.of(e);
-            if (!closed && !failure.equals(before)) {
-                LOG.warn("no checkpoint of {} goes to the anchors: {}", this, failure.problem());
-            }
+            throw new IOException(failure.problem(), e);
+        }
+    }
+
+    /** A delivery that fails need not wait for the end of its pause to learn that it has nothing to send. */
+    private void withdraw() {
+        if (offered != null) {
+            offered = null;
+            deliveries.forEach(each -> each.duty.wake());
         }
     }
 
     private void offer(long blocks) throws IOException {
         Checkpoint last = offered;
-        boolean waits = System.nanoTime() - offeredAt < intervalNanos;
-        if (last == null ? waits && failure.alarm() : waits || last.treeSize() == blocks) {
+        long now = System.nanoTime();
+        if (last != null && (now - offeredAt < intervalNanos || last.treeSize() == blocks)) {
             return;
         }
-        offeredAt = System.nanoTime();
         Checkpoint checkpoint = replica.cosignedCheckpoint();
         try {
             if (last == null) {
@@ -111,10 +139,11 @@ final class AnchoredLedger {
                 submission(checkpoint, 0).requireContinues(accepted.checkpoint());
             }
         } catch (InconsistentException e) {
-            offered = null;
+            withdraw();
             throw new InconsistentException(e.getMessage() + ", says this server's own record in anchors/");
         }
         failure = AnchorFailure.NONE;
+        offeredAt = now;
         offered = checkpoint;
     }
 
@@ -214,6 +243,11 @@ final class AnchoredLedger {
         return held
                 ? deliveries.stream().map(each -> each.status(shard, failure)).toList()
                 : List.of();
+    }
+
+    /** The number of blocks in the ledger. */
+    long blocks() throws IOException {
+        return AnchorSubmission.blocks(replica);
     }
 
     /** The age of a block; 0 if the ledger does not have it. */

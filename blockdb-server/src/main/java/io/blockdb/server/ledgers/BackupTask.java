@@ -4,53 +4,65 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.db.BackupRefusedException;
+import io.blockdb.db.BackupShard;
+import io.blockdb.db.BackupSource;
 import io.blockdb.db.ContinuousBackup;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.server.config.BackupSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.Node;
 import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Runs the continuous backup in a thread of its own, while this node leads. It reads from the ledgers and keeps no queue,
+ * Runs the continuous backup as a duty, while this node leads. It reads from the ledgers and keeps no queue,
  * so a bucket that fails costs neither time nor space. The other members ask the bucket only how far an erasure is.
  *
  * <p>Threading: any thread.
  */
 public final class BackupTask implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(BackupTask.class);
-
-    private static final long RETRY_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
-
     /** Between two rounds while somebody waits for an erasure, or a cut needs a later one. */
-    private static final long HURRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final Duration HURRY = Duration.ofMillis(200);
+
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
+
+    /** Signing a large ledger for the first time is one long step. */
+    private static final Duration STUCK_AFTER = Duration.ofMinutes(30);
 
     /** A server keeps one time stamp an hour, so it is enough to look for new ones this often. */
     private static final long STAMPS_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** How long the last upload may hold up a server that stops. */
-    private static final long CLOSE_MILLIS = 3000;
+    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(3);
 
     private final Node node;
-    private final ServerConfig config;
+    private final Duration interval;
     private final Bucket dataDirectory;
-    private final @Nullable Thread thread;
+
+    /** Null if the settings name no bucket. */
+    private final @Nullable ContinuousBackup backup;
+
+    private final Duty copying;
+
+    /** Its steps are part of those of {@link #copying}. A bucket that refuses to delete must not hold up the blocks. */
+    private final Duty erasing;
 
     private volatile boolean leads;
     private volatile boolean closing;
     private volatile String stopped = "";
-    private volatile String problem = "";
     private volatile long erasuresLeft;
 
     /** The bucket has all that was written before this time, or since this node leads if that is later. */
@@ -60,35 +72,66 @@ public final class BackupTask implements AutoCloseable {
     private List<Long> erasedBelow = List.of();
 
     /** How many threads wait for an erasure or a round. */
-    @GuardedBy("this")
-    private int waiting;
+    private final AtomicInteger waiting = new AtomicInteger();
 
     @GuardedBy("this")
     private long rounds;
 
-    /** After a failure, no erasure is tried before this time. Only the thread uses these. */
-    private long eraseAtNanos = System.nanoTime();
+    /** Whether a round that began after {@link #close} has ended. */
+    @GuardedBy("this")
+    private boolean finished;
 
-    private String eraseProblem = "";
+    /** Only the rounds use it. */
     private long stampsAtNanos = System.nanoTime();
 
+    /** Shows each read of a shard as progress, because a first upload may take hours. */
+    private record Observed(BackupShard shard, Duty duty) implements BackupShard {
+        @Override
+        public List<byte[]> syncedFrames(long from, long end) throws IOException {
+            duty.progress();
+            return shard.syncedFrames(from, end);
+        }
+
+        @Override
+        public BackupSource.Signed sign(long blocks) throws IOException {
+            duty.progress();
+            return shard.sign(blocks);
+        }
+    }
+
     /** Begins to work, if the settings name a bucket. */
-    public BackupTask(Node node, ServerConfig config) {
+    public BackupTask(Node node, ServerConfig config, NodeDuties duties) {
         this.node = node;
-        this.config = config;
+        this.interval = config.get(BackupSettings.INTERVAL);
         this.dataDirectory = Buckets.open(
                 config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().toString(), Map.of());
+        this.copying = duty("backup", "writing the continuous backup", this::round)
+                .overdueAfter(Duration.ofHours(1))
+                .behind("seconds", () -> lag().toSeconds());
+        this.erasing = duty("backup_erasure", "removing erased values from the backup", this::erase)
+                .behind("values", () -> leads ? erasuresLeft : 0);
         BackupFeed feed = BackupFeed.of(node);
+        List<BackupShard> shards = feed.shards().stream()
+                .<BackupShard>map(shard -> new Observed(shard, copying))
+                .toList();
         Bucket bucket = config.backupBucket();
-        if (bucket == null) {
-            thread = null;
-        } else {
-            ContinuousBackup backup =
-                    new ContinuousBackup(bucket, config.get(BackupSettings.LOCK), feed.shards(), feed.cuts());
-            thread = new Thread(() -> run(backup), "blockdb-backup");
-            thread.setDaemon(true);
-            thread.start();
+        this.backup = bucket == null
+                ? null
+                : new ContinuousBackup(bucket, config.get(BackupSettings.LOCK), shards, feed.cuts());
+        duties.ofServer().add(copying);
+        duties.ofServer().add(erasing);
+        if (backup != null) {
+            copying.start();
+            copying.wake();
         }
+    }
+
+    private Duty duty(String name, String work, Duty.Step step) {
+        return new Duty(name, work, step)
+                .every(interval)
+                .retryAfter(Collections.min(List.of(interval, Duration.ofSeconds(1))), PAUSE_MAX)
+                .awaitedWhen(() -> closing || waiting.get() > 0)
+                .stuckAfter(STUCK_AFTER);
     }
 
     /** Adds the metrics and the warning of the backup. */
@@ -112,7 +155,7 @@ public final class BackupTask implements AutoCloseable {
 
     /** Whether a backup is configured. */
     public boolean isOn() {
-        return thread != null;
+        return backup != null;
     }
 
     /** Whether this node writes the backup now. */
@@ -127,7 +170,17 @@ public final class BackupTask implements AutoCloseable {
 
     /** What is wrong, as a sentence; empty if nothing is. */
     public String problem() {
-        return stopped.isEmpty() ? problem : stopped;
+        if (hasStopped()) {
+            return "the continuous backup has stopped: " + stopped;
+        }
+        String failure = copying.failure();
+        if (failure != null) {
+            return "the continuous backup fails, and is tried again: " + failure;
+        }
+        failure = leads ? erasing.failure() : null;
+        return failure == null
+                ? ""
+                : "the continuous backup cannot remove an erased value, and tries again: " + failure;
     }
 
     /** Writes that are older than this are in the backup. Zero unless this node writes it. */
@@ -142,157 +195,112 @@ public final class BackupTask implements AutoCloseable {
 
     /** Waits until an erasure is no longer pending, or the time is over. */
     void awaitErased(int shard, long erasure, Duration patience) {
-        await(() -> !isPending(shard, erasure), patience);
+        await(() -> closing || !isPending(shard, erasure), patience);
     }
 
     /** Waits until {@link #isPending} knows what the leader has done before this call, or the time is over. */
     synchronized void refresh(Duration patience) {
         long wanted = rounds + 2; // The next one may have begun already.
-        await(() -> leads || hasEnded(wanted), patience);
+        await(() -> closing || leads || hasEnded(wanted), patience);
     }
 
     private synchronized boolean hasEnded(long round) {
         return rounds >= round;
     }
 
+    private synchronized boolean isFinished() {
+        return finished;
+    }
+
     private synchronized void await(BooleanSupplier done, Duration patience) {
+        if (!isOn() || done.getAsBoolean()) {
+            return;
+        }
         long deadline = System.nanoTime() + patience.toNanos();
-        waiting++;
-        notifyAll();
+        if (waiting.incrementAndGet() == 1 || closing) {
+            copying.wake();
+        }
         try {
-            while (isOn() && !done.getAsBoolean() && !closing && !hasStopped() && deadline - System.nanoTime() > 0) {
+            while (!done.getAsBoolean() && !hasStopped() && deadline - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            waiting--;
+            waiting.decrementAndGet();
         }
     }
 
-    private void run(ContinuousBackup backup) {
-        long interval = config.get(BackupSettings.INTERVAL).toNanos();
-        long retry = 0;
-        for (boolean last = false; !last && !hasStopped(); ) {
-            long begin = System.nanoTime();
-            last = closing;
-            long pause = interval;
-            try {
-                pause = round(backup, begin) ? interval : Math.min(interval, HURRY_NANOS);
-                report(leads ? eraseProblem : "");
-                retry = 0;
-            } catch (BackupRefusedException refused) {
-                stopped =
-                        "the continuous backup has stopped: " + refused.getMessage() + ". Then start the server again";
-                LOG.error("{}", stopped);
-            } catch (IOException | RuntimeException | OutOfMemoryError failure) {
-                report("the continuous backup fails, and is tried again: " + text(failure));
-                retry = Math.min(RETRY_NANOS_MAX, Math.max(Math.min(interval, HURRY_NANOS), 2 * retry));
-                pause = retry;
-                begin = System.nanoTime();
+    private StepResult round() throws IOException {
+        ContinuousBackup writer = Objects.requireNonNull(backup);
+        long begin = System.nanoTime();
+        boolean last = closing;
+        try {
+            if (!node.opened().isDone()) {
+                return StepResult.STANDBY.nextIn(HURRY);
             }
-            erasuresLeft = backup.erasuresLeft();
-            if (!endRound(backup.erasedBelow(), begin, pause)) {
-                return;
-            }
+            StepResult result = copy(writer, begin);
+            boolean hurry = result.equals(StepResult.MORE) || waiting.get() > 0;
+            Duration time = hurry ? Collections.min(List.of(interval, HURRY)) : interval;
+            return result.nextIn(time.minusNanos(System.nanoTime() - begin));
+        } catch (BackupRefusedException refused) {
+            stopped = refused.getMessage() + ". Then start the server again";
+            return StepResult.stopped(stopped);
+        } finally {
+            erasuresLeft = writer.erasuresLeft();
+            endRound(writer.erasedBelow(), last);
         }
     }
 
-    /** Returns false if the next round should come at once. */
-    private boolean round(ContinuousBackup backup, long begin) throws IOException {
-        boolean open = node.opened().isDone();
-        boolean leader = open && node.leaderId().equals(node.nodeId());
+    private StepResult copy(ContinuousBackup writer, long begin) throws IOException {
+        boolean leader = node.leaderId().equals(node.nodeId());
         if (leader && !leads) {
             completeNanos = begin;
-            backup.forget();
+            writer.forget();
         }
         leads = leader;
         if (!leader) {
-            if (open && isAwaited()) {
-                backup.follow();
+            erasing.attempt();
+            if (waiting.get() > 0 && !closing) {
+                writer.follow();
             }
-            return open;
+            return StepResult.STANDBY;
         }
-        if (!backup.copy()) {
-            return false;
+        if (!writer.copy()) {
+            return StepResult.MORE;
         }
         completeNanos = begin;
-        if (begin - eraseAtNanos >= 0) {
-            erase(backup);
-        }
+        erasing.attempt();
         if (closing || begin - stampsAtNanos >= 0) {
+            writer.copyStamps(dataDirectory);
             stampsAtNanos = begin + STAMPS_NANOS;
-            backup.copyStamps(dataDirectory);
         }
-        return true;
+        return StepResult.DONE;
     }
 
-    /** A bucket that refuses to delete must not hold up the blocks. */
-    private void erase(ContinuousBackup backup) {
-        try {
-            backup.erase();
-            eraseProblem = "";
-        } catch (IOException failure) {
-            long pause = eraseProblem.isEmpty() ? 0 : RETRY_NANOS_MAX;
-            eraseAtNanos = System.nanoTime() + pause;
-            eraseProblem = "the continuous backup cannot remove an erased value, and tries again: " + text(failure);
+    private StepResult erase() throws IOException {
+        if (!leads) {
+            return StepResult.STANDBY;
         }
+        Objects.requireNonNull(backup).erase();
+        return StepResult.DONE;
     }
 
-    private static String text(Throwable failure) {
-        return failure.getClass() == IOException.class || failure instanceof Bucket.RefusedException
-                ? Objects.toString(failure.getMessage())
-                : failure.toString();
-    }
-
-    private void report(String now) {
-        if (now.isEmpty() != problem.isEmpty() && !closing) {
-            if (now.isEmpty()) {
-                LOG.info("the continuous backup no longer fails on this server");
-            } else {
-                LOG.warn("{}", now);
-            }
-        }
-        problem = now;
-    }
-
-    private synchronized boolean isAwaited() {
-        return waiting > 0;
-    }
-
-    /** Publishes the result, and waits for the next round. Returns false if the thread was interrupted. */
-    private synchronized boolean endRound(List<Long> erased, long begin, long pause) {
+    /** Publishes the result to those who wait. */
+    private synchronized void endRound(List<Long> erased, boolean last) {
         erasedBelow = erased;
         rounds++;
+        finished |= last;
         notifyAll();
-        try {
-            while (!closing) {
-                long left = begin + (waiting > 0 ? Math.min(pause, HURRY_NANOS) : pause) - System.nanoTime();
-                if (left <= 0) {
-                    break;
-                }
-                TimeUnit.NANOSECONDS.timedWait(this, left);
-            }
-            return !Thread.currentThread().isInterrupted();
-        } catch (InterruptedException e) {
-            return false;
-        }
     }
 
     /** Uploads the last blocks if that is quick. The next start or the next leader uploads what is left. */
     @Override
-    public void close() {
-        synchronized (this) {
-            closing = true;
-            notifyAll();
-        }
-        if (thread != null) {
-            try {
-                thread.join(CLOSE_MILLIS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-            thread.interrupt();
-        }
+    public synchronized void close() {
+        closing = true;
+        notifyAll();
+        await(this::isFinished, CLOSE_PATIENCE);
+        erasing.cancel();
+        copying.interrupt();
     }
 }

@@ -1,6 +1,7 @@
 package io.blockdb.server.ledgers;
 
 import io.blockdb.server.anchors.AnchorScheduler;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.Node;
 import java.nio.file.Path;
@@ -36,6 +37,7 @@ public record LedgerServices(
      * @param warnings where damage is reported
      * @param backups the directory for backups; null if none are written
      * @param backup the continuous backup, which the caller closes
+     * @param duties the background work that reports show
      */
     public static LedgerServices of(
             Node node,
@@ -43,7 +45,8 @@ public record LedgerServices(
             InstantSource clock,
             Warnings warnings,
             @Nullable Path backups,
-            BackupTask backup) {
+            BackupTask backup,
+            NodeDuties duties) {
         BlockService blocks = new BlockService(node);
         ProofService proofs = new ProofService(node, anchors);
         return new LedgerServices(
@@ -51,7 +54,7 @@ public record LedgerServices(
                 blocks,
                 new ActivityService(node, proofs),
                 new TileService(node, blocks),
-                new ReportService(node, new IntegrityTracker(node, clock, warnings), backup),
+                new ReportService(node, new IntegrityTracker(node, clock, warnings), backup, duties),
                 new MaintenanceService(node, backups, backup),
                 backup,
                 new MembershipService(node),

@@ -5,6 +5,7 @@ import io.blockdb.db.Erasure;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.Stats;
 import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.ReplicaStats;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.UnavailableException;
@@ -21,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Threading: any thread.
  */
-record LocalReporter(int shard, Node replica, IntegrityTracker integrity) implements Reporter {
+record LocalReporter(int shard, Node replica, IntegrityTracker integrity, NodeDuties work) implements Reporter {
     private static final long CATCH_UP_SECONDS = 5;
     private static final long PAGE_BYTES = 8 << 20;
 
@@ -33,6 +34,11 @@ record LocalReporter(int shard, Node replica, IntegrityTracker integrity) implem
         Stats stats = replica.stats();
         return new Reporter.Condition(
                 ReplicaStats.of(shard, replica.nodeId(), stats), integrity.known(shard, stats.scrub()));
+    }
+
+    @Override
+    public Reporter.DutyList duties() throws IOException {
+        return new Reporter.DutyList(work.shardStatus(shard));
     }
 
     /** The database, after it has caught up if it can. Reports also work without a majority. */

@@ -11,6 +11,7 @@ import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.ShardService;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.NodeStatus;
@@ -31,6 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,12 +51,16 @@ public final class ReportService {
     private final Node node;
     private final IntegrityTracker integrity;
     private final BackupTask backup;
+    private final NodeDuties duties;
     private final @Nullable NodeShards shards;
     private final NodeShards.@Nullable ServiceLocator<Reporter> anywhere;
     private final Set<Integer> verifying = ConcurrentHashMap.newKeySet();
 
     /** The last question about each shard on another member. Requests share it, so a silent shard holds one thread. */
     private final Map<Integer, CompletableFuture<Reporter.Condition>> questions = new ConcurrentHashMap<>();
+
+    /** The same for their duties. */
+    private final Map<Integer, CompletableFuture<Reporter.DutyList>> dutyQuestions = new ConcurrentHashMap<>();
 
     /**
      * The result of a verification.
@@ -64,6 +70,13 @@ public final class ReportService {
      */
     public record VerificationResult(VerifyReport total, List<ShardReport> shards) {}
 
+    /**
+     * The background work of this server, and of one replica of each shard that it does not hold.
+     *
+     * @param warnings a sentence for each shard that has reported its figures but not its duties
+     */
+    public record DutyReport(List<NodeDuties.Located> duties, List<String> warnings) {}
+
     /** Takes erasures. */
     @FunctionalInterface
     public interface ErasureVisitor {
@@ -71,7 +84,8 @@ public final class ReportService {
         void take(@Nullable Integer shard, Erasure erasure) throws IOException;
     }
 
-    ReportService(Node node, IntegrityTracker integrity, BackupTask backup) {
+    ReportService(Node node, IntegrityTracker integrity, BackupTask backup, NodeDuties duties) {
+        this.duties = duties;
         this.node = node;
         this.backup = backup;
         this.integrity = integrity;
@@ -80,7 +94,7 @@ public final class ReportService {
     }
 
     private Reporter local(int shard) {
-        return new LocalReporter(shard, node.ledger(shard), integrity);
+        return new LocalReporter(shard, node.ledger(shard), integrity, duties);
     }
 
     private ShardService<Reporter> anywhere() throws UnavailableException {
@@ -97,21 +111,61 @@ public final class ReportService {
             return LedgerStatusReport.of(first, integrity.known(0, first == null ? Scrub.NONE : first.scrub()));
         }
         try {
+            Shards all = shards.all();
+            List<Integer> every =
+                    IntStream.range(0, all.layout().count()).boxed().toList();
             return LedgerStatusReport.of(
-                    node.nodeId(), first, shards.all().layout(), conditions(shards.all(), patience));
+                    node.nodeId(), first, all.layout(), ask(all, every, Reporter::condition, questions, patience));
         } catch (IOException notServing) {
             return LedgerStatusReport.of(first, IntegrityTracker.IntegrityStatus.NOTHING);
         }
     }
 
-    private SortedMap<Integer, Reporter.Condition> conditions(Shards all, Duration patience) throws IOException {
-        SortedMap<Integer, Reporter.Condition> answers = new TreeMap<>();
-        Map<Integer, CompletableFuture<Reporter.Condition>> asked = new HashMap<>();
-        for (int shard = 0; shard < all.layout().count(); shard++) {
+    /** Asks the shards that have answered a survey. A member of an older release knows no duties. */
+    public DutyReport duties(LedgerStatusReport survey, Duration patience) {
+        List<Integer> available = survey.shards().stream()
+                .filter(LedgerStatusReport.Shard::available)
+                .map(LedgerStatusReport.Shard::shard)
+                .toList();
+        if (shards == null || available.isEmpty()) {
+            return new DutyReport(duties.status(), List.of());
+        }
+        try {
+            SortedMap<Integer, Reporter.DutyList> answers =
+                    ask(shards.all(), available, Reporter::duties, dutyQuestions, patience);
+            List<NodeDuties.Located> all = new ArrayList<>(duties.serverStatus());
+            answers.values().forEach(answer -> all.addAll(answer.all()));
+            return new DutyReport(
+                    all,
+                    available.stream()
+                            .filter(shard -> !answers.containsKey(shard))
+                            .map(shard -> "shard " + shard + " does not report its duties; ask a member that holds it")
+                            .toList());
+        } catch (IOException notServing) {
+            return new DutyReport(duties.status(), List.of());
+        }
+    }
+
+    /** @param open the questions of this kind that requests share */
+    private <R> SortedMap<Integer, R> ask(
+            Shards all,
+            List<Integer> which,
+            ShardService.Call<Reporter, R> call,
+            Map<Integer, CompletableFuture<R>> open,
+            Duration patience)
+            throws IOException {
+        SortedMap<Integer, R> answers = new TreeMap<>();
+        Map<Integer, CompletableFuture<R>> asked = new HashMap<>();
+        for (int shard : which) {
             try {
-                answers.put(shard, local(shard).condition());
+                answers.put(shard, call.on(local(shard)));
             } catch (IOException | IllegalStateException notHere) {
-                asked.put(shard, ask(all, shard).copy().orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS));
+                ShardService<Reporter> service = anywhere().within(CONDITION_PATIENCE);
+                CompletableFuture<R> question = open.compute(
+                        shard,
+                        (unused, last) ->
+                                last == null || last.isDone() ? all.start(() -> service.call(shard, call)) : last);
+                asked.put(shard, question.copy().orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS));
             }
         }
         asked.forEach((shard, question) -> {
@@ -120,15 +174,6 @@ public final class ReportService {
             }
         });
         return answers;
-    }
-
-    private CompletableFuture<Reporter.Condition> ask(Shards all, int shard) throws UnavailableException {
-        ShardService<Reporter> service = anywhere().within(CONDITION_PATIENCE);
-        return questions.compute(
-                shard,
-                (unused, last) -> last == null || last.isDone()
-                        ? all.start(() -> service.call(shard, Reporter::condition))
-                        : last);
     }
 
     /**

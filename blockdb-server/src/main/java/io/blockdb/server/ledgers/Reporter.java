@@ -9,6 +9,7 @@ import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.ReplicaStats;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,6 +26,11 @@ interface Reporter {
     Erasures erasures(boolean pendingOnly, long afterSequence) throws IOException;
 
     Indexes indexes() throws IOException;
+
+    DutyList duties() throws IOException;
+
+    /** The background work for a replica. */
+    record DutyList(List<NodeDuties.Located> all) {}
 
     /** The statistics of a replica, and whether it was found intact. */
     record Condition(ReplicaStats figures, IntegrityTracker.IntegrityStatus integrity) {}

@@ -3,6 +3,7 @@ package io.blockdb.server.metrics;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.DiskUse;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.OpenPart;
 import io.blockdb.db.PageCacheUse;
 import io.blockdb.db.Stats;
@@ -44,11 +45,13 @@ final class DatabaseCollector implements MultiCollector {
     private final Node node;
     private final Timings timings;
     private final Warnings warnings;
+    private final NodeDuties duties;
 
-    DatabaseCollector(Node node, Timings timings, Warnings warnings) {
+    DatabaseCollector(Node node, Timings timings, Warnings warnings, NodeDuties duties) {
         this.node = node;
         this.timings = timings;
         this.warnings = warnings;
+        this.duties = duties;
     }
 
     @Override
@@ -61,6 +64,7 @@ final class DatabaseCollector implements MultiCollector {
             health(families, node.clusterHealth(false));
         }
         stages(families);
+        duties.status().forEach(duty -> duty(families, duty));
         if (stats != null) {
             server(families, stats);
             room(families, stats.disk());
@@ -117,6 +121,36 @@ final class DatabaseCollector implements MultiCollector {
                         "1 if this member's replica belongs to the shard and takes no requests.",
                         replica.votes() && !replica.problem().isEmpty() ? 1 : 0);
             }
+        }
+    }
+
+    private static void duty(MetricFamilies families, NodeDuties.Located located) {
+        DutyStatus duty = located.status();
+        Integer shard = located.shard();
+        Labels labels = shard == null
+                ? Labels.of("duty", duty.name())
+                : Labels.of("duty", duty.name(), "shard", shard.toString());
+        families.gauge(
+                        "blockdb_duty_problem",
+                        "1 if the duty is paused, failing, stuck, overdue or stopped.",
+                        labels,
+                        duty.state().isProblem() ? 1 : 0)
+                .gauge(
+                        "blockdb_duty_state",
+                        "Always 1. The label names the present state of the duty.",
+                        labels.add("state", duty.state().toString()),
+                        1)
+                .gauge(
+                        "blockdb_duty_last_success_timestamp_seconds",
+                        "Unix time at which a step of the duty last ended well; 0 if none has.",
+                        labels,
+                        duty.lastSuccess() / MICROS_PER_SECOND);
+        if (!duty.unit().isEmpty() && duty.behind() >= 0) {
+            families.gauge(
+                    "blockdb_duty_behind",
+                    "How much work waits for the duty, in its unit.",
+                    labels.add("unit", duty.unit()),
+                    (double) duty.behind());
         }
     }
 

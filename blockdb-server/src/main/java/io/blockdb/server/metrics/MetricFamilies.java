@@ -45,6 +45,12 @@ final class MetricFamilies {
         return this;
     }
 
+    /** A value with labels of its own. */
+    MetricFamilies gauge(String name, String help, Labels labels, double value) {
+        family(name, help).dataPoint(point(labels, value));
+        return this;
+    }
+
     /** A whole number that can go up and down. */
     MetricFamilies gauge(String name, String help, long value) {
         return gauge(name, help, (double) value);

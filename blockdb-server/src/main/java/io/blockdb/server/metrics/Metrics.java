@@ -54,14 +54,15 @@ public final class Metrics implements AutoCloseable {
      * @param node the node
      * @param timings the timings that the node's database records to
      * @param warnings the current warnings
+     * @param duties the background work
      * @param version the server's version
      */
-    public Metrics(Node node, Timings timings, Warnings warnings, String version) {
+    public Metrics(Node node, Timings timings, Warnings warnings, NodeDuties duties, String version) {
         this.node = node;
         this.timings = timings;
         registry.config().meterFilter(new PrometheusNameFilter());
         PrometheusRegistry prometheus = registry.getPrometheusRegistry();
-        prometheus.register(new DatabaseCollector(node, timings, warnings));
+        prometheus.register(new DatabaseCollector(node, timings, warnings, duties));
         Info.builder()
                 .name("blockdb_build_info")
                 .help("Always 1. The labels name the version of BlockDB and Java.")

@@ -87,14 +87,12 @@ abstract class LocalNode implements Node {
         return stats.withDisk(stats.disk().above(disk.watermark()));
     }
 
-    /** What a database that takes writes can do now: there may be no room, or something to mend. */
+    /** What a database that takes writes can do now: there may be no room. */
     final NodeStatus writable(BlockDb db) {
         String full = full(db);
-        if (full != null) {
-            return new NodeStatus(NodeStatus.State.DISK_FULL, full);
-        }
-        String problem = db.engine().upkeepProblem();
-        return new NodeStatus(NodeStatus.State.SERVING, problem == null ? "" : problem);
+        return full == null
+                ? new NodeStatus(NodeStatus.State.SERVING, "")
+                : new NodeStatus(NodeStatus.State.DISK_FULL, full);
     }
 
     /** Why there is no room for writes, or null if there is. */

@@ -16,6 +16,7 @@ import io.blockdb.io.Environment;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.Node;
 import io.blockdb.testing.Directories;
@@ -43,6 +44,7 @@ class AnchorSchedulerTest {
     /** A node with its anchors. */
     private final class Running implements AutoCloseable {
         final Node node;
+        final NodeDuties duties;
         final AnchorScheduler anchors;
 
         Running(Map<String, String> more, Anchor... further) throws IOException {
@@ -52,7 +54,8 @@ class AnchorSchedulerTest {
             ServerConfig config = ServerConfig.of(settings);
             node = EmbeddedNode.start(temp.resolve("db"), config.options(), "n", "localhost:1", 0);
             node.awaitOpen();
-            anchors = new AnchorScheduler(config, node, Environment.system(), List.of(further));
+            duties = new NodeDuties(node);
+            anchors = new AnchorScheduler(config, node, Environment.system(), List.of(further), duties);
             anchors.start();
         }
 
@@ -101,6 +104,11 @@ class AnchorSchedulerTest {
                 String problem = running.until("webhook", each -> each.state().equals("failing"))
                         .problem();
                 assertTrue(problem.contains("has answered 503") && !problem.contains("secret"), problem);
+                await(
+                        "the duty keeps failing",
+                        () -> running.duties.status().stream()
+                                .anyMatch(each -> ("sending checkpoints to webhook keeps failing: " + problem)
+                                        .equals(each.problem())));
                 hook.status = 200;
                 running.untilCovered("webhook");
             }

@@ -91,7 +91,13 @@ class ContinuousBackupServerTest {
             post(server, "tables", "{'name':'people','policy':'versioned','erasable':true}");
             putSecret(server, "first");
             await("the backup fails", () -> is(server, "failing"));
-            assertEquals("healthy", server.get("/health").field("status"));
+            await(
+                    "it keeps failing",
+                    () -> server.get("/health")
+                            .field("cause")
+                            .startsWith("writing the continuous backup keeps failing"));
+            assertEquals("degraded", server.get("/health").field("status"));
+            assertEquals(200, server.get("/health/ready").status());
             assertTrue(server.get("/metrics").body().contains("blockdb_warning{name=\"backup\"} 1"));
             assertEquals("true", erase(server, "first", 0).field("backup_pending"));
             assertTrue(hasPending(server));

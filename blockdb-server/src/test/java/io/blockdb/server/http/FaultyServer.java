@@ -11,6 +11,7 @@ import io.blockdb.server.http.routes.MonitoringSources;
 import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.LedgerServices;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.EmbeddedNode;
@@ -33,6 +34,7 @@ final class FaultyServer implements AutoCloseable {
     final FaultyDisk disk;
     final EmbeddedNode node;
     final Warnings warnings = new Warnings();
+    final NodeDuties duties;
     private final Metrics metrics;
     private final Feed feed;
     private final OpenTransactions transactions;
@@ -50,11 +52,12 @@ final class FaultyServer implements AutoCloseable {
                 "n",
                 "localhost:1",
                 config.get(DatabaseSettings.DISK_WATERMARK));
-        this.metrics = new Metrics(node, timings, warnings, "1.2.3");
+        this.duties = new NodeDuties(node);
+        this.metrics = new Metrics(node, timings, warnings, duties, "1.2.3");
         MemoryBudget memory = MemoryBudget.ofHeap();
         this.feed = Feed.of(node, FeedLimits.of(config), memory);
         this.transactions = new OpenTransactions(node, config, memory);
-        AnchorScheduler anchors = new AnchorScheduler(config, node, disk.environment(), List.of());
+        AnchorScheduler anchors = new AnchorScheduler(config, node, disk.environment(), List.of(), duties);
         this.http = new Api(
                         config,
                         node,
@@ -68,7 +71,8 @@ final class FaultyServer implements AutoCloseable {
                                 InstantSource.system(),
                                 warnings,
                                 config.get(DatabaseSettings.BACKUP_DIR).orElse(null),
-                                new BackupTask(node, config)),
+                                new BackupTask(node, config, duties),
+                                duties),
                         new WitnessSetup(config, disk.environment()),
                         SharedPortResources.of(config, metrics),
                         new MonitoringSources(metrics, warnings, anchors, "1.2.3", System.nanoTime()),
@@ -111,6 +115,7 @@ final class FaultyServer implements AutoCloseable {
         disk.heal();
         disk.setUsable(-1);
         http.close();
+        duties.close();
         feed.close();
         transactions.close();
         try (metrics) {

@@ -12,6 +12,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.Principals;
+import io.blockdb.db.duty.Duty;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.server.http.RunningServer.Answer;
 import io.blockdb.server.http.routes.VerifyResource;
@@ -78,6 +79,13 @@ class OpenApiAnswersTest {
             ask("watch").with("from", 1_000_000).expect(409);
             tablesAsPaths();
             new AskingWithEvents(asking).everything();
+            Duty.Step fails = () -> {
+                throw new IOException("the disk is busy");
+            };
+            server.duties
+                    .ofServer()
+                    .add(new Duty("packing", "packing the backup", fails))
+                    .attempt();
             about();
             new AskingAboutMembers(asking).everything(server);
             new AskingForState(asking).tooMuchEvidence();
@@ -358,6 +366,7 @@ class OpenApiAnswersTest {
             ask(id).expect(200);
         }
         ask("metrics").header("Accept: application/json").expect(200);
+        ask("duties").expect(200);
         ask("clusterHealth").expect(200);
         ask("start").expect(200);
         ask("start").header("Accept: text/html").expect(303);

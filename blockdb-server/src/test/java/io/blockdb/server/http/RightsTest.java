@@ -115,6 +115,7 @@ class RightsTest {
                     rows(WRITES, "PUT /{table}/key/<key> {\"value\":\"secret\"}"),
                     rows(WRITES, "POST /api/v1/tx/{tx_id}/put " + PUT, "POST /api/v1/tx/{tx_id}/delete " + KEY),
                     rows(AUDITS, "GET /api/v1/ledger/blocks", "GET /api/v1/ledger/blocks/{height}", "POST /verify"),
+                    rows(AUDITS, "GET /stats/duties"),
                     rows(AUDITS, "GET /api/v1/erasures", "GET /api/v1/auth/principals", "GET /api/v1/auth/tokens"),
                     rows(ADMIN, "POST /api/v1/tables", "POST /api/v1/tables/{name}", "PATCH /api/v1/tables/{name}"),
                     rows(ADMIN, "POST /api/v1/indexes", "DELETE /api/v1/indexes/{name}", "POST /api/v1/erase"),

@@ -117,6 +117,7 @@ class ShardReportsTest {
             // The list also has the copies that the batch has prepared.
             assertEquals(keys, erased.stream().filter(keys::contains).toList());
             totals(server);
+            duties(server, "node" + number);
             verifying(server, cluster.layout());
             metrics(server.get("/metrics").body());
             for (int other = 0; other < 4; other++) {
@@ -126,6 +127,21 @@ class ShardReportsTest {
             }
             alone(server);
         }
+    }
+
+    /** Each shard has its duties, also the one that another member holds. */
+    private static void duties(RunningServer server, String member) throws Exception {
+        ShardedServers.await("all shards report their duties", () -> {
+            Answer health = server.get("/health");
+            List<String> shards = column(health, "duties", "shard");
+            List<String> members = column(health, "duties", "node_id");
+            return health.field("status").equals("healthy")
+                    && shards.containsAll(List.of("0", "1", "2"))
+                    && !members.get(shards.indexOf("2")).equals(member);
+        });
+        String scrape = server.get("/metrics").body();
+        assertContains(scrape, "blockdb_duty_problem{duty=\"signing\",shard=\"0\"} 0");
+        assertFalse(scrape.contains("duty=\"signing\",shard=\"2\""));
     }
 
     /** Writes and erases a key in each shard. */

@@ -17,6 +17,7 @@ import io.blockdb.server.http.routes.MonitoringSources;
 import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.LedgerServices;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.ClusterHealth;
@@ -68,6 +69,7 @@ public final class TrialServer implements AutoCloseable {
     public final MemoryBudget memory = MemoryBudget.ofHeap();
 
     private final Node node;
+    final NodeDuties duties;
     private final Metrics metrics;
     private final Feed feed;
     private final OpenTransactions transactions;
@@ -139,9 +141,10 @@ public final class TrialServer implements AutoCloseable {
         InstantSource clock = InstantSource.system();
         CallerAuthenticator authenticator = new CallerAuthenticator(config, failing, clock);
         Warnings warnings = new Warnings();
-        metrics = new Metrics(failing, new Timings(), warnings, "1.2.3");
+        duties = new NodeDuties(failing);
+        metrics = new Metrics(failing, new Timings(), warnings, duties, "1.2.3");
         feed = new Feed(new NodeFeedSource(failing), FeedLimits.of(config));
-        AnchorScheduler anchors = new AnchorScheduler(config, failing, Environment.system(), List.of());
+        AnchorScheduler anchors = new AnchorScheduler(config, failing, Environment.system(), List.of(), duties);
         MonitoringSources monitoring = new MonitoringSources(metrics, warnings, anchors, "1.2.3", System.nanoTime());
 
         transactions = new OpenTransactions(failing, config, memory);
@@ -152,7 +155,8 @@ public final class TrialServer implements AutoCloseable {
                 clock,
                 warnings,
                 config.get(DatabaseSettings.BACKUP_DIR).orElse(null),
-                new BackupTask(failing, config));
+                new BackupTask(failing, config, duties),
+                duties);
         SharedPortResources traffic = SharedPortResources.of(config, metrics);
         grpc = new GrpcServer(
                 config,

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,6 +13,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DatabaseInUseException;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.OpeningCancelledException;
 import io.blockdb.db.Operation.CreateTable;
 import io.blockdb.db.Options;
@@ -28,8 +28,10 @@ import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -203,11 +205,10 @@ class EmbeddedNodeTest {
         });
         assertTrue(refused.getMessage().contains("injected"), refused::getMessage);
         assertEquals(State.SERVING, node.status().state());
-        assertFalse(node.status().healthy());
-        awaitText("flushing the index keeps failing and is retried");
+        assertTrue(dutyProblems().contains("flushing the index keeps failing"));
         assertThere("k0");
         disk.heal();
-        awaitHealthy();
+        awaitDuties();
         put("z");
         assertThere("k0");
         assertEquals(opened, node.openings());
@@ -219,23 +220,29 @@ class EmbeddedNodeTest {
         long opened = node.openings();
         disk.failWhen((operation, file) -> file.contains("height-"));
         int written = 0;
-        while (node.status().healthy()) {
+        while (!dutyProblems().contains("ledger tree")) {
             assertTrue(written < 20_000, "the tree is never written");
             put("k" + written++);
         }
-        awaitText("tree");
         assertEquals(State.SERVING, node.status().state());
         assertThrows(IOException.class, () -> node.database().receipt(bytes("k0")));
         disk.heal();
-        awaitHealthy();
+        awaitDuties();
         assertNotNull(node.database().receipt(bytes("k0")));
         assertEquals(opened, node.openings());
     }
 
-    private void awaitHealthy() {
+    private String dutyProblems() throws IOException {
+        return node.database().duties().stream()
+                .map(DutyStatus::problem)
+                .filter(Objects::nonNull)
+                .collect(Collectors.joining("; "));
+    }
+
+    private void awaitDuties() throws IOException {
         long begin = System.nanoTime();
-        while (!node.status().healthy()) {
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, () -> "still " + node.status());
+        for (String problems; !(problems = dutyProblems()).isEmpty(); ) {
+            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, "still " + problems);
             LockSupport.parkNanos(1_000_000);
         }
     }

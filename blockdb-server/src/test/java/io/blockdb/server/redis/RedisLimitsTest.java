@@ -10,6 +10,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.Node;
@@ -49,7 +50,7 @@ class RedisLimitsTest {
         node = EmbeddedNode.start(
                 directory, Options.defaults(), "only", "127.0.0.1:0", config.get(DatabaseSettings.DISK_WATERMARK));
         node.awaitOpen();
-        metrics = new Metrics(node, new Timings(), new Warnings(), "0");
+        metrics = new Metrics(node, new Timings(), new Warnings(), new NodeDuties(node), "0");
         CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.calendar());
         server = RedisServer.start(
                 config, null, node, authenticator, MEMORY, metrics, "0", member -> new CompletableFuture<>());

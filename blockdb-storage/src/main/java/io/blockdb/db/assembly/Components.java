@@ -156,7 +156,7 @@ public final class Components implements Closeable {
         return parts;
     }
 
-    /** Makes what erases old values, and starts it if the options say so. The caller closes it before these parts. */
+    /** Makes what erases old values, and starts it if the options say so. */
     public RetentionSweeper startSweeper(SweepWriter writer) {
         RetentionSweeper sweeper = new RetentionSweeper(
                 state,
@@ -208,6 +208,7 @@ public final class Components implements Closeable {
     /** Completes the writes in progress, signs, syncs, and closes the files. Call it once. */
     @Override
     public void close() throws IOException {
+        // Duties may write, so they end before the writes do. Those that writers wait for end below.
         state.duties().stop();
         provers.close();
         signing.stop();

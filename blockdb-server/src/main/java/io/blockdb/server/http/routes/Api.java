@@ -1,6 +1,7 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.server.anchors.WitnessSetup;
+import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.feed.Feed;
@@ -104,7 +105,13 @@ public record Api(
                         new ActivityResource(targets, ledgers.activity()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new MaintenanceResource(targets, ledgers.maintenance(), ledgers.reports()).routes(),
-                        new HealthResource(node, monitoring, ledgers.reports(), ledgers.backup()).routes(),
+                        new HealthResource(
+                                        node,
+                                        monitoring,
+                                        ledgers.reports(),
+                                        ledgers.backup(),
+                                        !config.get(AuthSettings.ENABLED))
+                                .routes(),
                         new StatsResource(node, monitoring, ledgers.reports()).routes(),
                         new ClusterResource(node, ledgers.members()).routes(),
                         new AuthResource(gate).routes(),

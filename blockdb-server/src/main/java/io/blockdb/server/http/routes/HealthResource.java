@@ -1,6 +1,8 @@
 package io.blockdb.server.http.routes;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.Clocks;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Stats;
 import io.blockdb.server.http.HttpForwarder;
 import io.blockdb.server.http.HttpReplies;
@@ -11,28 +13,34 @@ import io.blockdb.server.http.json.Json;
 import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.LedgerStatusReport;
 import io.blockdb.server.ledgers.ReportService;
+import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeStatus;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 
 /**
  * Reports whether the server is running, whether it is ready, and its condition. None of this reads through the data.
  *
  * <p>Threading: any thread.
+ *
+ * @param trusting whether authentication is off, so that anybody may read the errors of the duties
  */
-record HealthResource(Node node, MonitoringSources monitoring, ReportService reports, BackupTask backup) {
+record HealthResource(
+        Node node, MonitoringSources monitoring, ReportService reports, BackupTask backup, boolean trusting) {
     private static final Duration SHARD_PATIENCE = Duration.ofSeconds(1);
 
     List<Route> routes() {
         return List.of(
                 new Route(HandlerType.GET, "/health", RouteAccess.OPEN, this::health),
                 new Route(HandlerType.GET, "/health/live", RouteAccess.OPEN, this::live),
-                new Route(HandlerType.GET, "/health/ready", RouteAccess.OPEN, this::ready));
+                new Route(HandlerType.GET, "/health/ready", RouteAccess.OPEN, this::ready),
+                new Route(HandlerType.GET, "/stats/duties", RouteAccess.AUDIT, this::duties));
     }
 
     /**
@@ -62,7 +70,11 @@ record HealthResource(Node node, MonitoringSources monitoring, ReportService rep
     private void health(Context ctx) {
         LedgerStatusReport survey = reports.survey(monitoring.metrics().stats(), SHARD_PATIENCE);
         Stats stats = survey.stats();
-        NodeStatus status = withBackup(withAlarm(withSigning(node.status(), stats)));
+        ReportService.DutyReport report = reports.duties(survey, SHARD_PATIENCE);
+        List<NodeDuties.Located> duties = report.duties().stream()
+                .map(duty -> trusting ? duty : duty.withoutError())
+                .toList();
+        NodeStatus status = withDuties(withAlarm(node.status()), duties);
         boolean serving = status.readable() && stats != null;
         ctx.status(serving ? 200 : 503);
         if (!serving) {
@@ -87,8 +99,12 @@ record HealthResource(Node node, MonitoringSources monitoring, ReportService rep
                 json.writeEndObject();
             }
             AnchorResource.health(json, monitoring.anchors().status());
+            write(json, duties);
             json.writeArrayFieldStart("warnings");
             for (String warning : monitoring.warnings().active(stats).values()) {
+                json.writeString(warning);
+            }
+            for (String warning : report.warnings()) {
                 json.writeString(warning);
             }
             for (String warning : survey.warnings()) {
@@ -103,15 +119,46 @@ record HealthResource(Node node, MonitoringSources monitoring, ReportService rep
         }));
     }
 
-    /** A server that cannot sign gives no receipts for new entries, so it is not healthy. */
-    private static NodeStatus withSigning(NodeStatus status, @Nullable Stats stats) {
-        String problem = stats == null ? null : stats.signingProblem();
-        return problem != null && status.healthy() ? new NodeStatus(status.state(), problem) : status;
+    /** The duties of {@code /health} with their errors, which may name tables, keys, files and other machines. */
+    private void duties(Context ctx) throws IOException {
+        LedgerStatusReport survey = reports.survey(node.stats(), SHARD_PATIENCE);
+        List<NodeDuties.Located> duties = reports.duties(survey, SHARD_PATIENCE).duties();
+        HttpReplies.success(ctx, json -> write(json, duties));
     }
 
-    /** A backup that has stopped needs the operator. One that fails only raises a warning, because it tries again. */
-    private NodeStatus withBackup(NodeStatus status) {
-        return backup.hasStopped() && status.healthy() ? new NodeStatus(status.state(), backup.problem()) : status;
+    private static void write(JsonGenerator json, List<NodeDuties.Located> duties) throws IOException {
+        json.writeArrayFieldStart("duties");
+        for (NodeDuties.Located each : duties) {
+            DutyStatus duty = each.status();
+            json.writeStartObject();
+            json.writeStringField("name", duty.name());
+            json.writeStringField("work", duty.work());
+            json.writeStringField("node_id", each.nodeId());
+            if (each.shard() != null) {
+                json.writeNumberField("shard", each.shard());
+            }
+            json.writeStringField("state", duty.state().toString());
+            json.writeBooleanField("problem", duty.state().isProblem());
+            json.writeNumberField("last_success", duty.lastSuccess());
+            json.writeNumberField("behind", duty.behind());
+            json.writeStringField("unit", duty.unit());
+            if (duty.error() != null) {
+                json.writeStringField("error", duty.error());
+            }
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+
+    /** A duty with a problem makes the server degraded. It stays ready: a restart or another member would not help. */
+    private static NodeStatus withDuties(NodeStatus status, List<NodeDuties.Located> duties) {
+        return duties.stream()
+                .map(NodeDuties.Located::problem)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .filter(problem -> status.healthy())
+                .map(problem -> new NodeStatus(status.state(), problem))
+                .orElse(status);
     }
 
     private String backupState() {

@@ -2,6 +2,7 @@
 
 import { Chart } from "./chart.js";
 import { parseTime } from "./client/find/times.js";
+import { dutiesCard } from "./duties.js";
 import { Latest } from "./latest.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { Check } from "./marks.js";
@@ -15,7 +16,7 @@ import { counted, explained, sentence, visible } from "./text.js";
  * @typedef {import("./page.js").Page} Page
  * @typedef {{anchor: string, shard: number, state: string, accepted_at: number, problem: string}} Anchor
  * @typedef {{status: string, cause?: string, integrity_verified: boolean, integrity: string, warnings: string[],
- *   anchors?: Anchor[],
+ *   anchors?: Anchor[], duties?: import("./duties.js").Duty[],
  *   clock: {time: number}}} Health
  * @typedef {{blockchain_valid: boolean, failures?: {reason: string, height: number}[]}} Report
  */
@@ -133,6 +134,17 @@ export async function open(page) {
       cluster = found;
     }),
   );
+  let duties = health.duties ?? [];
+  if (user.audits && duties.length > 0) {
+    // While authentication is on, the health lacks their errors.
+    /** @type {Promise<Required<Pick<Health, "duties">>>} */
+    const detailed = db.request("/stats/duties", { signal });
+    inBackground(
+      detailed.then((found) => {
+        duties = found.duties;
+      }),
+    );
+  }
   const chart = new Chart(page, health.clock.time);
   const charted = inBackground(chart.update());
   const latest = user.sees() ? new Latest(page, () => charted.then(() => chart.update())) : undefined;
@@ -159,6 +171,7 @@ export async function open(page) {
         ? ["import", "Import a file"]
         : undefined;
     const actions = onward && html`<a class="button send" href=${address(onward[0])}>${onward[1]}</a>`;
+    const dutyFails = duties.some(({ problem }) => problem);
     const verifying = user.audits ? action(page, "Verify now", verify) : "An auditor can start a verification.";
     return html`${heading("Overview", { actions })}
       <section class="card state" aria-labelledby="state">
@@ -175,7 +188,9 @@ export async function open(page) {
       ${[...new Set([...warnings, ...problems])].map((warning) => notice("warn", warning))}
       ${onward ? nothing : notice("info", "You have no role yet. The administrator of this database can give you one.")}
       ${cluster?.healthy === false ? cluster.card : nothing}
+      ${dutyFails ? dutiesCard(duties) : nothing}
       <div class="halves">${chart.view()}${latest?.view()}</div>
-      ${cluster?.healthy ? cluster.card : nothing}`;
+      ${cluster?.healthy ? cluster.card : nothing}
+      ${dutyFails ? nothing : dutiesCard(duties)}`;
   };
 }

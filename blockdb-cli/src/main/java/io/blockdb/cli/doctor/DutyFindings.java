@@ -1,0 +1,71 @@
+package io.blockdb.cli.doctor;
+
+import io.blockdb.base.TimeText;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.cli.remote.Health;
+import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.text.CountFormat;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Findings about the background work: one for each duty. */
+final class DutyFindings {
+    private static final String SECTION = "duties";
+    private static final String ADVICE = "see docs/duties.md";
+
+    private DutyFindings() {}
+
+    /** Those of a directory. None if the database cannot be read, which is a finding of its own. */
+    static List<Finding> of(DatabaseProvider directory) {
+        try {
+            List<Finding> findings = new ArrayList<>();
+            findings.add(Finding.ok(SECTION, "scope", "this process only; ask a server for its own with --url"));
+            directory.reading(Database::duties).forEach(duty -> findings.add(of(Health.ReportedDuty.of(duty), ADVICE)));
+            return findings;
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+
+    /** Those of a server. With authentication its health lacks the errors, so a problem takes a second request. */
+    static List<Finding> of(RemoteDatabase server, Health health) {
+        List<Health.ReportedDuty> duties = health.duties();
+        String advice = ADVICE;
+        if (duties.stream().anyMatch(duty -> duty.problem() && duty.error() == null)) {
+            try {
+                duties = server.execute(Health.dutiesCall());
+            } catch (IOException e) {
+                advice = "read the reason in the server's log, or ask as an auditor: " + ErrorReport.text(e);
+            }
+        }
+        List<Finding> findings = new ArrayList<>();
+        for (Health.ReportedDuty duty : duties) {
+            findings.add(of(duty, advice));
+        }
+        return findings;
+    }
+
+    private static Finding of(Health.ReportedDuty duty, String advice) {
+        List<String> parts = new ArrayList<>();
+        parts.add(duty.place().isEmpty() ? duty.state() : duty.place() + ": " + duty.state());
+        if (duty.behind() != 0) {
+            parts.add(
+                    duty.behind() < 0
+                            ? "not known how far behind"
+                            : duty.unit() + " behind: " + CountFormat.format(duty.behind()));
+        }
+        if (duty.lastSuccess() > 0) {
+            parts.add("last success " + TimeText.of(duty.lastSuccess()));
+        }
+        if (duty.error() != null) {
+            parts.add(duty.problem() ? duty.error() : "last error: " + duty.error());
+        }
+        String text = String.join("; ", parts);
+        return duty.problem()
+                ? Finding.problem(SECTION, duty.name(), text, advice)
+                : Finding.ok(SECTION, duty.name(), text);
+    }
+}

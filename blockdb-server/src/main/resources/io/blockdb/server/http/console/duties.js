@@ -1,0 +1,57 @@
+// The background work of the server, and what is wrong with it.
+
+import { html, nothing } from "./lit/lit-html.js";
+import { grid, notice, stored, time } from "./parts.js";
+import { counted, digits, sentence, visible } from "./text.js";
+
+/**
+ * @typedef {{name: string, work: string, node_id: string, shard?: number, state: string, problem: boolean,
+ *   last_success: number, behind: number, unit: string, error?: string}} Duty
+ */
+
+/** @param {string} text */
+const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** @param {Duty} duty */
+const nameOf = ({ work, shard, node_id: member }) =>
+  visible(capital(work) + (shard === undefined ? "" : ` (shard ${shard} on ${member})`));
+
+/** @param {Duty} duty */
+const behindOf = ({ behind, unit }) =>
+  behind < 0 ? "Not known" : behind === 0 ? "" : `${capital(unit)}: ${digits(behind)}`;
+
+/** @param {Duty} duty */
+const rowOf = (duty) => html`<tr>
+  <th scope="row">${nameOf(duty)}</th>
+  <td><span class="light ${duty.problem ? "warn" : "good"}">${capital(duty.state)}</span></td>
+  <td>${duty.last_success > 0 ? time(duty.last_success) : "Not since the start"}</td>
+  <td>${behindOf(duty)}</td>
+  <td class="soft">${stored(duty.error ?? "")}</td>
+</tr>`;
+
+/**
+ * The card of the duties. Each problem stands above the table, which is folded.
+ *
+ * @param {Duty[]} duties
+ */
+export function dutiesCard(duties) {
+  if (duties.length === 0) {
+    return nothing;
+  }
+  const wrong = duties.filter(({ problem }) => problem);
+  const told = (/** @type {Duty} */ duty) =>
+    `${nameOf(duty)}: ${duty.state}. ${visible(sentence(duty.error ?? "an auditor can see the reason here"))}`;
+  return html`<section class="card" aria-labelledby="duties">
+    <div>
+      <h2 id="duties">Background work</h2>
+      <p class="soft">
+        ${wrong.length === 0 ? "No duty has a problem." : `${counted(wrong.length, "duty has", "duties have")} a problem.`}
+      </p>
+    </div>
+    ${wrong.map((duty) => notice("warn", told(duty)))}
+    <details>
+      <summary>All duties</summary>
+      ${grid("Table of the duties", ["Duty", "State", "Last success", "Behind", "Last error"], duties.map(rowOf))}
+    </details>
+  </section>`;
+}

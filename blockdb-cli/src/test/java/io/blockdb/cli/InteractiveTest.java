@@ -54,6 +54,28 @@ final class InteractiveTest {
     }
 
     @Test
+    void aTransactionVerifiesOnlyKeysThatItHasNotChanged() {
+        CliHarness.Result result = cli.set(
+                        "XDG_STATE_HOME", temp.resolve("state").toString())
+                .input("""
+                        table create accounts --policy versioned
+                        put ada committed-value -t accounts
+                        put bob outdated-value -t accounts
+                        begin
+                        put bob 25 -t accounts
+                        get ada -t accounts --verified
+                        get bob -t accounts --verified
+                        commit
+                        """)
+                .run("interactive");
+
+        assertTrue(result.out().contains("committed-value"), result.err());
+        assertFalse(result.out().contains("outdated-value"), result.out());
+        assertTrue(
+                result.err().contains("while a transaction is open: commit or rollback first\n  line 7"), result.err());
+    }
+
+    @Test
     void transactionsTakeEffectTogether() {
         String out = cli.input("""
                         table create accounts --policy versioned

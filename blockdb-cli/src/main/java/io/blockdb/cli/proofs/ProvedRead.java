@@ -17,6 +17,8 @@ import io.blockdb.client.trust.StateRead;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.text.CountFormat;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -131,16 +133,30 @@ public final class ProvedRead {
     }
 
     private void read(StateRows.Visitor visitor, @Nullable Consumer<String> evidence) throws IOException {
-        if (source instanceof TransactionDatabaseProvider) {
-            throw TransactionDatabase.refused();
-        }
+        DatabaseProvider committed = source instanceof TransactionDatabaseProvider open ? outsideOf(open) : source;
         try {
             verdict = proved
-                    ? source.signing(db -> read(db, null, visitor, evidence))
-                    : CheckedDatabase.reading(source, (db, cannotSign) -> read(db, cannotSign, visitor, null));
+                    ? committed.signing(db -> read(db, null, visitor, evidence))
+                    : CheckedDatabase.reading(committed, (db, cannotSign) -> read(db, cannotSign, visitor, null));
         } catch (RuntimeException e) {
             throw CheckedDatabase.failure(session, e);
         }
+    }
+
+    /** Only committed entries have receipts. So a transaction can verify one key that it has read and not changed. */
+    private DatabaseProvider outsideOf(TransactionDatabaseProvider open) throws IOException {
+        if (proved || question.kind() != StateQuestion.Kind.KEY || sequenceIn(open) != sequenceIn(open.outside())) {
+            throw TransactionDatabase.refused();
+        }
+        return open.outside();
+    }
+
+    /** The sequence of the key's entry, or a number that no entry has. */
+    private long sequenceIn(DatabaseProvider provider) throws IOException {
+        return provider.reading(db -> {
+            Entry entry = db.now().get(question.table(), question.key(), EntryDetail.VALUE);
+            return entry == null ? Long.MIN_VALUE : entry.revision().sequence();
+        });
     }
 
     private Verdict read(

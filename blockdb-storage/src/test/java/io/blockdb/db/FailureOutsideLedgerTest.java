@@ -257,7 +257,7 @@ class FailureOutsideLedgerTest {
             put(db, 5);
 
             files.setUsableSpace(1 << 30);
-            flush(db);
+            await(() -> db.engine().upkeepProblem() == null);
             assertTrue(db.stats().compactions() > 0, "the compaction was only postponed");
             check(db);
         }

@@ -301,7 +301,7 @@ public final class Duty {
         Duration asked = result.delay();
         delay = switch (state) {
             case STOPPED -> NEVER;
-            case PAUSED -> Math.min(interval, longestPause);
+            case PAUSED -> asked == null ? Math.min(interval, longestPause) : asked.toNanos();
             default -> asked == null ? interval : asked.toNanos();
         };
         if (result.reason() != null) {

@@ -73,6 +73,9 @@ public final class IndexMaintenance {
 
     private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
 
+    /** How often a compaction that lacks space looks again. That is one cheap call, and health recovers with it. */
+    private static final Duration SPACE_CHECK_INTERVAL = Duration.ofMillis(250);
+
     private static final Logger LOG = LoggerFactory.getLogger(IndexMaintenance.class);
 
     private final FileSystem fileSystem;
@@ -285,7 +288,7 @@ public final class IndexMaintenance {
         }
         String shortage = compaction.isTrivialMove() ? null : shortageFor(compaction);
         if (shortage != null) {
-            return StepResult.paused(shortage);
+            return StepResult.paused(shortage).nextIn(SPACE_CHECK_INTERVAL);
         }
         compact(compaction);
         if (compacting.failure() != null) {

@@ -18,7 +18,10 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The requests that commands send to a server, and how they handle its answers. */
 class RemoteTest {
@@ -259,8 +262,10 @@ class RemoteTest {
         assertTrue(nobody.err().contains("cannot reach any of the servers at localhost:"), nobody.err());
     }
 
-    @Test
-    void noAnswerInTime() {
+    @ParameterizedTest
+    @ValueSource(strings = {"get", "watch"})
+    @Timeout(50) // A watch that ignores the option waits for a minute.
+    void noAnswerInTime(String command) {
         CountDownLatch over = new CountDownLatch(1);
         server.then(exchange -> {
             try {
@@ -269,7 +274,7 @@ class RemoteTest {
                 Thread.currentThread().interrupt();
             }
         });
-        Result result = cli.run("get", "k", "--timeout", "0.02");
+        Result result = cli.run(command, "k", "--timeout", "0.02");
         over.countDown();
         assertEquals(
                 "Error: the server at " + place()

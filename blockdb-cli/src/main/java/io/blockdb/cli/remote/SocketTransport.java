@@ -200,15 +200,16 @@ public final class SocketTransport implements Transport {
     /**
      * Sends a request whose answer never ends, and waits until the answer begins. The caller closes the result.
      *
-     * @param silenceMillis how long the server may be silent before reading fails
+     * @param silenceMillis how long the server may be silent after that
      */
     HttpSocket stream(URI server, ApiRequest request, int silenceMillis) throws CallException {
         HttpSocket socket = null;
         ApiResponse refusal;
         try {
             socket = connect(server, timeoutMillis);
-            socket.setReadTimeout(silenceMillis);
+            socket.setReadTimeout(timeoutMillis > 0 ? timeoutMillis : TIMEOUT_MILLIS);
             refusal = socket.beginStream(request, token());
+            socket.setReadTimeout(silenceMillis);
         } catch (IOException e) {
             close(socket);
             throw explained(e, server, request);

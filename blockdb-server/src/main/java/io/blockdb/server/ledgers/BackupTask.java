@@ -7,6 +7,7 @@ import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.ContinuousBackup;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.server.config.BackupSettings;
@@ -109,7 +110,10 @@ public final class BackupTask implements AutoCloseable {
                 .overdueAfter(Duration.ofHours(1))
                 .behind("seconds", () -> lag().toSeconds());
         this.erasing = duty("backup_erasure", "removing erased values from the backup", this::erase)
-                .behind("values", () -> leads ? erasuresLeft : 0);
+                .check(
+                        DutyStatus.State.PAUSED,
+                        () -> blocksErasures() ? "it waits until the duty 'backup' works again" : null)
+                .behind("values", () -> blocksErasures() ? -1 : leads ? erasuresLeft : 0);
         BackupFeed feed = BackupFeed.of(node);
         List<BackupShard> shards = feed.shards().stream()
                 .<BackupShard>map(shard -> new Observed(shard, copying))
@@ -124,6 +128,11 @@ public final class BackupTask implements AutoCloseable {
             copying.start();
             copying.wake();
         }
+    }
+
+    /** Erasures follow the blocks. So while no block is copied, nobody knows how many of them wait. */
+    private boolean blocksErasures() {
+        return leads && (hasStopped() || copying.keepsFailing());
     }
 
     private Duty duty(String name, String work, Duty.Step step) {

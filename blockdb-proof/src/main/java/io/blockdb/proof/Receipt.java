@@ -46,9 +46,32 @@ public record Receipt(
     private static final int FIELDS = 13;
 
     /** Copies the paths. */
-    public Receipt {
-        entryPath = List.copyOf(entryPath);
-        blockPath = List.copyOf(blockPath);
+    // Not a compact constructor, because javac 17 would drop @Nullable from its class file.
+    public Receipt(
+            String table,
+            byte[] key,
+            byte @Nullable [] value,
+            byte @Nullable [] salt,
+            long sequence,
+            long height,
+            byte[] entry,
+            long entryIndex,
+            List<Hash> entryPath,
+            byte[] header,
+            List<Hash> blockPath,
+            String checkpoint) {
+        this.table = table;
+        this.key = key;
+        this.value = value;
+        this.salt = salt;
+        this.sequence = sequence;
+        this.height = height;
+        this.entry = entry;
+        this.entryIndex = entryIndex;
+        this.entryPath = List.copyOf(entryPath);
+        this.header = header;
+        this.blockPath = List.copyOf(blockPath);
+        this.checkpoint = checkpoint;
     }
 
     /**

@@ -14,6 +14,8 @@ for (const file of process.argv.slice(2)) {
     key: Buffer.from(key),
     value: value === null ? null : Buffer.from(value),
   }));
+  // Of equal values, a minimum or maximum shows the first. So the entries come in the order of a scan.
+  entries.sort((one, other) => Buffer.compare(one.key, other.key));
   for (const { query, result } of queries) {
     const options = { ...query, groupBy: query.group_by };
     checked++;
@@ -26,6 +28,10 @@ for (const file of process.argv.slice(2)) {
     const all = keysOf((await search(entries, { where: query.where })).entries);
     const unsorted = all.filter((key) => (query.order || records[key] === null) && !result.keys?.includes(key));
     const keys = result.keys ? [...result.keys, ...unsorted] : all;
+    if (!query.order) {
+      // Without an order, a list keeps an erased entry at the place of its key.
+      keys.sort((one, other) => Buffer.compare(Buffer.from(one), Buffer.from(other)));
+    }
     const shown = keysOf(found.entries);
     const gaps = Object.fromEntries(found.gaps.map(({ field, ...counts }) => [field, counts]));
     assert.deepEqual(

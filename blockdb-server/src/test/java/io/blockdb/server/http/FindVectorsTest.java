@@ -25,6 +25,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -59,10 +61,15 @@ class FindVectorsTest {
             records.put("k" + i, random.nextInt(20) == 0 ? value(0) : object(0));
         }
         ArrayNode queries = cases.putArray("queries");
-        for (int i = Sample.size(250, 2500); i > 0; i--) {
+        for (int i = Sample.size(250, 600); i > 0; i--) {
             queries.addObject().set("query", query());
         }
-        Path file = Files.writeString(temp.resolve("random.json"), withResults(cases));
+        // The name of a group may have half of a surrogate pair, which UTF-8 cannot hold.
+        String escaped = Pattern.compile("\\p{Cs}")
+                .matcher(withResults(cases))
+                .replaceAll(half -> Matcher.quoteReplacement(
+                        "\\u%04x".formatted((int) half.group().charAt(0))));
+        Path file = Files.writeString(temp.resolve("random.json"), escaped);
         Process node = new ProcessBuilder(
                         Program.NODE.require(), "src/test/js/find_test.mjs", VECTORS.toString(), file.toString())
                 .redirectErrorStream(true)

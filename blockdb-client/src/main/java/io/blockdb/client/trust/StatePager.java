@@ -75,7 +75,7 @@ public final class StatePager implements Iterator<ProvedPage> {
         }
         LedgerId id = ledgers.element();
         StateQuestion asked = next == null ? questions.getOrDefault(id, question) : next;
-        ProvedPage page = trusted.cosignedIfNeeded(from -> checked(id, from.state(id, asked)));
+        ProvedPage page = trusted.cosignedIfNeeded(from -> checked(id, fetch(from, id, asked)));
         // The question has checked how new the state is, so an older checkpoint of the same history will do.
         trusted.trust(page.state().checkpoint());
         next = page.state().nextQuestion().orElse(null);
@@ -83,6 +83,16 @@ public final class StatePager implements Iterator<ProvedPage> {
             ledgers.remove();
         }
         return page;
+    }
+
+    private StateProof fetch(ProofSource from, LedgerId id, StateQuestion asked) {
+        try {
+            return from.state(id, asked);
+        } catch (IllegalArgumentException e) {
+            // A directory that was set back lacks the blocks of the floor. That is no mistake of the caller.
+            trusted.present(id);
+            throw e;
+        }
     }
 
     private ProvedPage checked(LedgerId id, StateProof proof) {

@@ -126,7 +126,8 @@ class WatchCommandTest {
 
     @Test
     void reconnectsAfterBeingDisconnectedAsSlow() {
-        events(OPENING + entry(1) + "event: error\ndata: {\"error\":\"RateLimited\",\"message\":\"too slow\"}\n\n");
+        events(OPENING + entry(1)
+                + "event: error\ndata: {\"status\":429,\"error\":\"RateLimited\",\"message\":\"too slow\"}\n\n");
         events(entry(2));
         Result result = cli.run("watch", "--count", "2");
         assertEquals(2, result.out().lines().count(), result::toString);

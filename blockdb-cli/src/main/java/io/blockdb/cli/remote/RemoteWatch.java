@@ -6,14 +6,16 @@ import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.EventParser;
+import io.blockdb.client.wire.GrowingPause;
 import io.blockdb.client.wire.HttpSocket;
 import io.blockdb.client.wire.ServerEvent;
-import io.blockdb.service.ErrorCode;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -29,8 +31,6 @@ public final class RemoteWatch implements Closeable {
     /** A server sends a heartbeat regularly. After this time without one, the connection is considered lost. */
     private static final int SILENCE_MILLIS = 60_000;
 
-    private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long LOOK_MILLIS = 50;
     private static final int AHEAD = 64;
     private static final int EVENT_LENGTH_MAX = 64 << 20;
@@ -39,10 +39,10 @@ public final class RemoteWatch implements Closeable {
     private final ApiConnection connection;
     private final Function<@Nullable String, ApiRequest> request;
     private final SocketTransport.Sleeper pause;
+    private final GrowingPause pauses = new GrowingPause();
     private @Nullable Stream stream;
     private @Nullable String lastId;
     private boolean reached;
-    private long wait = FIRST_PAUSE_NANOS;
 
     RemoteWatch(
             SocketTransport transport,
@@ -123,8 +123,7 @@ public final class RemoteWatch implements Closeable {
                 lost.accept("the connection to " + ApiConnection.hostAndPort(connection.server()) + " broke ("
                         + broken.getMessage() + "): reconnecting");
                 // A proxy may accept and close connections again and again.
-                pause.nanos(wait);
-                wait = Math.min(2 * wait, LONGEST_PAUSE_NANOS);
+                pause(null);
             } else if (came instanceof ServerEvent event) {
                 EntryCalls.WatchedEntry entry = take(event, lost);
                 if (entry != null) {
@@ -147,25 +146,29 @@ public final class RemoteWatch implements Closeable {
                 throw RefusalTranslator.of(e);
             }
             connection.avoid(server);
-            long asked = e.retryAfter() == null ? 0 : e.retryAfter().toSeconds();
-            pause.nanos(
-                    Math.max(wait, TimeUnit.SECONDS.toNanos(Math.min(SocketTransport.RETRY_AFTER_SECONDS_MAX, asked))));
-            wait = Math.min(2 * wait, LONGEST_PAUSE_NANOS);
+            pause(e.retryAfter());
         }
     }
 
+    private void pause(@Nullable Duration asked) throws IOException {
+        Duration next = pauses.next(asked, ThreadLocalRandom.current().nextDouble());
+        pause.nanos(Math.min(
+                TimeUnit.NANOSECONDS.convert(next), TimeUnit.SECONDS.toNanos(SocketTransport.RETRY_AFTER_SECONDS_MAX)));
+    }
+
     private EntryCalls.@Nullable WatchedEntry take(ServerEvent event, Consumer<String> lost) throws IOException {
-        wait = FIRST_PAUSE_NANOS;
+        pauses.reset();
         EntryCalls.WatchedEntry entry = null;
         if (event.type().equals("entry")) {
             entry = EntryCalls.watched(event);
         } else if (event.type().equals("error")) {
             ApiProblem problem = ApiProblem.of(event);
             close();
-            if (!problem.code().retrySafe() && problem.code() != ErrorCode.DEADLINE) {
+            if (!problem.isTransient()) {
                 throw new IOException(problem.message());
             }
             lost.accept(problem.message());
+            pause(problem.retryAfter());
         }
         if (!event.id().isEmpty()) {
             lastId = event.id();

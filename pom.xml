@@ -55,6 +55,8 @@
          port and no file. The profiles full and soak leave out fewer JUnit tags. -->
     <forkCount>2</forkCount>
     <excludedGroups>full,soak</excludedGroups>
+    <!-- The tests of a module that the profile only-full runs. Empty means all. -->
+    <blockdb.groups>full</blockdb.groups>
     <blockdb.full>false</blockdb.full>
     <blockdb.soak>false</blockdb.soak>
     <!-- The tests of all modules note here which of them were skipped, and why. -->
@@ -879,6 +881,13 @@
       <properties>
         <excludedGroups>soak</excludedGroups>
         <blockdb.full>true</blockdb.full>
+      </properties>
+    </profile>
+    <!-- With the profile full: leaves out the tests that every build runs, except those of the proofs and the engine. -->
+    <profile>
+      <id>only-full</id>
+      <properties>
+        <groups>${blockdb.groups}</groups>
       </properties>
     </profile>
     <!-- Adds the long tests with the tag soak to all of that. They run long enough for the second compiler. -->

@@ -12,6 +12,10 @@
   <name>BlockDB benchmarks</name>
   <description>JMH benchmarks and load drivers; nothing depends on them.</description>
 
+  <properties>
+    <blockdb.groups/>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.blockdb</groupId>

@@ -14,6 +14,7 @@
 
   <properties>
     <blockdb.jvm.compiler>${blockdb.jvm.cryptography}</blockdb.jvm.compiler>
+    <blockdb.groups/>
   </properties>
 
   <dependencies>

@@ -39,6 +39,7 @@ final class ClusterIT {
     private final List<String> acknowledged = new ArrayList<>();
 
     @Test
+    @Tag("full")
     void acknowledgedWritesSurviveTheLeader() throws Exception {
         List<ClusterMember> members = ClusterMember.prepare(3, temp);
         try {

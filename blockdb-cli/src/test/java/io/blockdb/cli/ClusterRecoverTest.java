@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code cluster recover}, with servers in this process. */
 @Timeout(300)
+@Tag("full")
 class ClusterRecoverTest {
     private static final int KEYS = 8;
 
@@ -169,7 +170,6 @@ class ClusterRecoverTest {
     }
 
     @Test
-    @Tag("full")
     void allMembersMoveWithTheirShards() throws Exception {
         shards = 3;
         start("a", "b", "c");
@@ -191,7 +191,6 @@ class ClusterRecoverTest {
 
     /** One shard of the only survivor is older than the others. */
     @Test
-    @Tag("full")
     void aTransactionThatHasLostAPartIsNamed() throws Exception {
         shards = 3;
         start("a");

@@ -33,6 +33,7 @@ final class DebianPackageIT {
     }
 
     @Test
+    @Tag("soak")
     void lintianFindsNothing() throws Exception {
         Program.LINTIAN.require();
         run("lintian --fail-on error,warning target/*.deb");

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the packaged distribution as a new user would, on the JDK that runs the test. */
+@Tag("full")
 final class LauncherIT {
     private static final Path DISTRIBUTION = Path.of(System.getProperty("blockdb.distribution", "../target/blockdb"))
             .toAbsolutePath();
@@ -176,7 +177,6 @@ final class LauncherIT {
     }
 
     @Test
-    @Tag("full")
     void leavesOutItsArchiveIfTheUserDecidesAboutArchives() throws Exception {
         Map<String, String> environment = new HashMap<>(environment());
         environment.put("BLOCKDB_CDS", "use");
@@ -189,7 +189,6 @@ final class LauncherIT {
     }
 
     @Test
-    @Tag("full")
     void startsFromTheClassDataArchiveThatTheBuildHasMade() throws Exception {
         assertTrue(loadedFrom(DISTRIBUTION).contains("shared objects file"));
         assertFalse(loadedFrom(copy(temp.resolve("moved"))).contains("shared objects file"), "it does not fit there");

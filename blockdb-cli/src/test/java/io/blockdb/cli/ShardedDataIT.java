@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The data commands give the same results on three shards as on a single server. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("full")
 class ShardedDataIT {
     private static final int KEYS = 12;
 
@@ -229,7 +230,6 @@ class ShardedDataIT {
     }
 
     @Test
-    @Tag("full")
     void aBackupIsProvedAndBecomesAClusterAgain() throws IOException {
         fill("f", KEYS);
         String export = on(sharded, "export").out();

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One member has a fault; the others go on. */
 @Timeout(180)
+@Tag("full")
 class FaultMonitorTest {
     @TempDir
     private Path root;
@@ -129,7 +130,6 @@ class FaultMonitorTest {
 
     /** A disk or a virtual machine can lose what it had confirmed. The leader sends it again. */
     @Test
-    @Tag("full")
     void aMemberWhoseLedgerAndLogLostTheirEndCatchesUp() throws IOException {
         try (Members members = Members.formed(root)) {
             put(members.database("a"), "before");

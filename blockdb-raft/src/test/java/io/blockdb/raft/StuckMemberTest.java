@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Faults after which member c answers and could stay behind for good. The watchdog is off unless a test turns it on. */
 @Timeout(180)
+@Tag("full")
 class StuckMemberTest {
     private static final TableName USERS = TableName.of("users");
     private static final byte[] ADDRESS = bytes("{\"email\":\"ann@example.org\"}");
@@ -95,7 +96,6 @@ class StuckMemberTest {
 
     /** The transfer leaves the value out. An entry after its end needs that value for the unique index. */
     @Test
-    @Tag("full")
     void aValueIsErasedWhileBlocksAreFetched() throws IOException {
         BlockDb database = members.database("a");
         database.createTable(USERS, TablePolicy.VERSIONED, true);
@@ -119,7 +119,6 @@ class StuckMemberTest {
 
     /** The new leader's log reaches back far enough, so it never asks for a transfer. */
     @Test
-    @Tag("full")
     void theLeaderChangesWhileBlocksAreFetched() throws IOException {
         members.stop("c");
         members.makeLeader("b");
@@ -150,7 +149,6 @@ class StuckMemberTest {
 
     /** An erasure leaves an empty file of the log, which begins at an index that the others purge meanwhile. */
     @Test
-    @Tag("full")
     void anEmptyLogFileIsOlderThanTheFetchedBlocks() throws IOException {
         members.makeLeader("a");
         members.database("c").put(bytes("before"), bytes("v"));
@@ -167,7 +165,6 @@ class StuckMemberTest {
     }
 
     @Test
-    @Tag("full")
     void connectionsDieWithoutAReset() throws IOException {
         members.makeLeader("a");
         members.database("c").put(bytes("before"), bytes("v"));
@@ -191,7 +188,6 @@ class StuckMemberTest {
     }
 
     @Test
-    @Tag("full")
     void aMemberThatMakesNoProgressSaysSoToTheOthers() throws IOException {
         members.makeLeader("a");
         members.member("c").group().suspend();
@@ -256,7 +252,6 @@ class StuckMemberTest {
 
     /** The entries that wait may take an eighth of the heap, and each is there three times. */
     @Test
-    @Tag("full")
     void aMemberThatCannotApplyTakesNoMoreEntriesThanItsHeapHolds() throws IOException {
         RaftMember full = fillLedgerOfC();
 

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Reads a database while a {@link BusyWriter} flushes, compacts and begins segments. */
 @Timeout(1800)
+@Tag("full")
 class BesideWriterTest {
     /** How many segments, flushes and compactions happen at least while others read. */
     private static final int CHANGES = 8;
@@ -106,7 +107,6 @@ class BesideWriterTest {
     }
 
     @Test
-    @Tag("full")
     void verifyFindsNoDamageWhereThereIsNone() throws Exception {
         try (BusyWriter writer = BusyWriter.start(directory, BusyWriter.options());
                 BlockDb reader = BlockDb.open(directory, BusyWriter.options().withReadOnly(true))) {

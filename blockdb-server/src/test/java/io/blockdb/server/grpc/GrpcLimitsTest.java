@@ -50,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a client of gRPC can make the server hold or wait for, and how its calls end. */
 @Timeout(300)
+@Tag("full")
 final class GrpcLimitsTest {
     @TempDir
     private Path directory;
@@ -89,7 +90,6 @@ final class GrpcLimitsTest {
     }
 
     @Test
-    @Tag("full")
     void aClientThatNeitherReadsNorSendsIsGivenUp() throws Exception {
         try (TrialServer server =
                         new TrialServer(directory, Map.of("limits.idle_timeout", "1s", "limits.body_timeout", "1s"));
@@ -139,7 +139,6 @@ final class GrpcLimitsTest {
     }
 
     @Test
-    @Tag("full")
     void aStreamOfWritesIsNotReadWhileItsBatchesWait() throws Exception {
         try (TrialServer server = new TrialServer(directory, Map.of());
                 GrpcClient client = new GrpcClient(server.port())) {
@@ -218,7 +217,6 @@ final class GrpcLimitsTest {
     }
 
     @Test
-    @Tag("full")
     void healthChecksThatNeverEndAreLimitedAndDoNotStopOthers() throws Exception {
         try (RunningServer server = new RunningServer(directory, Map.of("limits.body_timeout", "1h"));
                 GrpcClient probe = new GrpcClient(server.port())) {

@@ -19,10 +19,12 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** gRPC on a cluster with shards. The full run asks a member that lacks a shard. */
+@Tag("full")
 final class ShardedGrpcTest extends GrpcContract {
     private ShardedServers cluster;
     private int members;

@@ -15,10 +15,12 @@ import java.util.Map;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code CLUSTERJOIN} on single servers, beside a cluster of two. */
+@Tag("full")
 class ClusterJoinTest {
     private static RedisFixture first;
     private static RedisFixture second;

@@ -1,18 +1,17 @@
 package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.io.PartFile;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -78,23 +77,7 @@ final class FileCheckpointStore implements CheckpointStore {
     }
 
     private void write(Checkpoint next) throws IOException {
-        Path written = beside(".new");
-        try (FileChannel channel = FileChannel.open(
-                written, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-            ByteBuffer bytes = ByteBuffer.wrap(next.note().getBytes(StandardCharsets.UTF_8));
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
-            channel.force(true);
-        }
-        Files.move(written, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        Path directory = file.getParent();
-        if (directory != null && !System.getProperty("os.name", "").startsWith("Windows")) {
-            // Windows has no way to sync a directory, and needs none.
-            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-                channel.force(true);
-            }
-        }
+        PartFile.write(file, next.note().getBytes(StandardCharsets.UTF_8));
     }
 
     private Path beside(String ending) {

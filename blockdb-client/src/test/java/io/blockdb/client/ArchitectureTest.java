@@ -41,7 +41,9 @@ class ArchitectureTest {
                 .should()
                 .onlyDependOnClassesThat(DescribedPredicate.describe(
                         "belong to the engine's public packages, the JDK or Jackson's core",
-                        type -> type.getBaseComponentType().isPrimitive() || allowed.test(type.getBaseComponentType())))
+                        type -> type.getBaseComponentType().isPrimitive()
+                                || allowed.test(type.getBaseComponentType())
+                                || type.getFullName().equals("io.blockdb.io.PartFile")))
                 .check(CLASSES);
     }
 

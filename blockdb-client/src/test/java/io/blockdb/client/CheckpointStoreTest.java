@@ -20,6 +20,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,14 +61,16 @@ class CheckpointStoreTest {
         replacesWhatIsExpected(CheckpointStore.inFile(file));
         assertEquals(checkpoint(2).note(), Files.readString(file));
         assertEquals(checkpoint(2), CheckpointStore.inFile(file).load());
-        assertFalse(Files.exists(temp.resolve("checkpoint.new")));
+        try (Stream<Path> files = Files.list(temp)) {
+            assertFalse(files.anyMatch(left -> left.toString().endsWith(".part")));
+        }
     }
 
     @Test
     void aRestOfAWriteThatWasCutOffDoesNotMatter() throws IOException {
         CheckpointStore store = CheckpointStore.inFile(temp.resolve("checkpoint"));
         store.replace(null, checkpoint(1));
-        Files.writeString(temp.resolve("checkpoint.new"), "half a no".repeat(1000));
+        Files.writeString(temp.resolve("checkpoint.17.part"), "half a no".repeat(1000));
         assertEquals(checkpoint(1), store.load());
         assertTrue(store.replace(checkpoint(1), checkpoint(2)));
         assertEquals(checkpoint(2), store.load());

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param field its name in the server's JSON
  * @param column its name in the command's output
- * @param group where it stands in the server's JSON
+ * @param group the object of the server's JSON that holds it
  * @param cell how the command prints it
  * @param value gives null if the figure is not known
  */

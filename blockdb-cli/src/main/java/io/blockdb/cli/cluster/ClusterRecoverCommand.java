@@ -10,15 +10,13 @@ import io.blockdb.cli.proofs.ShardDirectories;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Options;
+import io.blockdb.io.PartFile;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -153,15 +151,6 @@ final class ClusterRecoverCommand extends BaseCommand {
 
     private void mark(Path raft) throws IOException {
         String word = rejoin ? "rejoin" : alone ? "alone" : "together";
-        Path temporary = Files.write(raft.resolve("RECOVER.tmp"), (word + "\n").getBytes(UTF_8));
-        sync(temporary);
-        Files.move(temporary, raft.resolve("RECOVER"), StandardCopyOption.ATOMIC_MOVE);
-        sync(raft);
-    }
-
-    private static void sync(Path path) throws IOException {
-        try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
-            file.force(true);
-        }
+        PartFile.write(raft.resolve("RECOVER"), (word + "\n").getBytes(UTF_8));
     }
 }

@@ -6,16 +6,16 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.cli.proofs.AuditSource.DatedCheckpoint;
 import io.blockdb.cli.proofs.AuditSource.Remembered;
 import io.blockdb.cli.proofs.AuditSource.TimeGap;
+import io.blockdb.io.PartFile;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SignedNote;
 import java.io.IOException;
 import java.io.Reader;
-import java.io.Writer;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Properties;
@@ -97,15 +97,10 @@ record AuditMemory(Path directory, AuditSource.Kind kind, String address, String
         put(stored, "last", source.last);
         put(stored, "late", source.late);
         put(stored, "ahead", source.ahead);
-        Path part = Files.createTempFile(Files.createDirectories(directory), ledger + ".", ".part");
-        try {
-            try (Writer out = Files.newBufferedWriter(part, UTF_8)) {
-                stored.store(out, "What blockdb-cli audit has checked");
-            }
-            Files.move(part, file(ledger), StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(part);
-        }
+        StringWriter text = new StringWriter();
+        stored.store(text, "What blockdb-cli audit has checked");
+        Files.createDirectories(directory);
+        PartFile.write(file(ledger), text.toString().getBytes(UTF_8));
     }
 
     private static void put(Properties stored, String name, DatedCheckpoint dated) {

@@ -12,6 +12,7 @@ import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.RevealedKey;
+import io.blockdb.io.PartFile;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.text.CountFormat;
@@ -90,7 +91,7 @@ public final class EvidenceCommand extends BaseCommand {
         });
         Evidence evidence = checked(bytes, selection);
         EvidenceRows made = new EvidenceRows(evidence);
-        ReceiptFile.write(file, bytes);
+        PartFile.write(file, bytes);
         out().line("Wrote " + Text.printable(file.toString()) + " (" + Sizes.format(bytes.length) + "): "
                 + made.contents());
         for (String line : made.details()) {

@@ -4,6 +4,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.cli.frame.StateDirectory;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.client.CheckpointStore;
+import io.blockdb.io.PartFile;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.text.UsageException;
@@ -13,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -119,9 +119,6 @@ final class LedgerTrustStore {
     }
 
     private static void write(Path file, List<String> lines) throws IOException {
-        Path part = file.resolveSibling(
-                file.getFileName() + "." + ProcessHandle.current().pid() + ".part");
-        Files.write(part, lines);
-        Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+        PartFile.write(file, (String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8));
     }
 }

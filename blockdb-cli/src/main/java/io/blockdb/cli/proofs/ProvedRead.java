@@ -14,20 +14,18 @@ import io.blockdb.client.Verdict;
 import io.blockdb.client.trust.CheckedRead;
 import io.blockdb.client.trust.ReceiptRead;
 import io.blockdb.client.trust.StateRead;
+import io.blockdb.io.PartFile;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.text.CountFormat;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -103,22 +101,9 @@ public final class ProvedRead {
             read(visitor, null);
             return;
         }
-        if (Files.exists(file) && !Files.isRegularFile(file)) { // a device or a pipe
-            try (OutputStream out = Files.newOutputStream(file)) {
-                read(visitor, lines(out));
-            }
-            return;
-        }
-        Path part = file.resolveSibling(
-                file.getFileName() + "." + ProcessHandle.current().pid() + ".part");
-        try {
-            try (FileOutputStream out = new FileOutputStream(part.toFile())) {
-                read(visitor, lines(out));
-                out.getFD().sync();
-            }
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(part);
+        try (PartFile part = new PartFile(file).removedOnExit()) {
+            read(visitor, lines(part.out()));
+            part.complete();
         }
     }
 

@@ -1,13 +1,12 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.io.PartFile;
 import io.blockdb.proof.Receipt;
 import io.blockdb.text.UsageException;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import org.jspecify.annotations.Nullable;
 
 /** The file of {@code --receipt}. An existing file is replaced, so that a command can be repeated. */
@@ -42,25 +41,6 @@ public final class ReceiptFile {
 
     /** Writes a receipt. The file gets its name only when it is complete and on disk. */
     public static void write(Path file, Receipt receipt) throws IOException {
-        write(file, (receipt.toJson() + "\n").getBytes(StandardCharsets.UTF_8));
-    }
-
-    /** As {@link #write(Path, Receipt)}, for another proof. */
-    static void write(Path file, byte[] proof) throws IOException {
-        if (Files.exists(file) && !Files.isRegularFile(file)) { // a device or a pipe
-            Files.write(file, proof);
-            return;
-        }
-        Path part = file.resolveSibling(
-                file.getFileName() + "." + ProcessHandle.current().pid() + ".part");
-        try {
-            try (FileOutputStream out = new FileOutputStream(part.toFile())) {
-                out.write(proof);
-                out.getFD().sync();
-            }
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(part);
-        }
+        PartFile.write(file, (receipt.toJson() + "\n").getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -59,7 +59,7 @@ class ProofsAndMaintenanceTest {
         /** Sets {@link #db}, and returns what must be closed. */
         abstract AutoCloseable open() throws Exception;
 
-        /** How this database is told to write a backup to {@code backups/NAME}. */
+        /** The target that makes this database write a backup to {@code backups/NAME}. */
         abstract Path backupNamed(String name);
 
         @BeforeAll

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class Scrubber {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
 
-    /** The least time from the begin of a round to that of the next. A small database need not be read all the time. */
+    /** The least time between the starts of two rounds. A small database need not be read all the time. */
     private static final Duration INTERVAL = Duration.ofMinutes(15);
 
     /** The longest single wait. After it, the allowance is checked again. */

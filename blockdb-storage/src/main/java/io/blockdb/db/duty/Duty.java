@@ -150,7 +150,7 @@ public final class Duty {
         return this;
     }
 
-    /** Sets who is told of each failure from the second in a row. */
+    /** Sets the listener for repeated failures. It is not called for the first failure in a row. */
     public Duty whenFailing(Consumer<Throwable> listener) {
         whenFailing = listener;
         return this;

@@ -29,6 +29,7 @@ only once, or that the entry has not expired or been erased since. The time is o
 A proof of state shows the newest revision, absence, a whole history or a whole list. PAGES.jsonl comes from --proof of
 get, history or scan. The options ask your own question; without any, it is all keys. A valid proof of absence also has
 the exit status 0. With shards, a list needs a key of each, and its HEIGHT has one number for each, such as 12.40.7.
+The file may then also have transactions that are committed within these blocks, and write some entries after them.
 """
 
 from __future__ import annotations
@@ -39,8 +40,11 @@ import binascii
 import calendar
 import contextlib
 import datetime
+import functools
 import hashlib
+import heapq
 import io
+import itertools
 import json
 import os
 import re
@@ -48,7 +52,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from typing import Any, Callable, Iterator, NoReturn, Sequence, Tuple, TypeVar
+from typing import Any, Callable, Iterable, Iterator, NamedTuple, NoReturn, Sequence, Tuple, TypeVar
 
 NUMBER_MAX = 2**53 - 1
 EMPTY_ROOT = hashlib.sha256(b"").digest()
@@ -150,6 +154,7 @@ def has_small_order(point: Point) -> bool:
     return point_encode(point) == point_encode((0, 1, 1, 0))
 
 
+@functools.lru_cache(maxsize=256)  # The pages of a proof often have the same checkpoint.
 def signature_holds(public_key: bytes, message: bytes, signature: bytes) -> bool:
     if len(signature) != 64:
         return False
@@ -203,7 +208,7 @@ class NoteKey:
             hashlib.sha256(self.name.encode() + b"\n" + typed).hexdigest()[:8] == self.key_id,
             "the key_id of a verifier key does not match the key",
         )
-        self.public_key = typed[1:]
+        self.text, self.public_key = text, typed[1:]
         point = present(point_decode(self.public_key), "a public key is not a point of the curve")
         require(not has_small_order(point), "a public key has small order")
 
@@ -580,6 +585,7 @@ class Header:
             int.from_bytes(raw[at : at + 8], "big") for at in (8, 16, 24)
         )
         self.ledger_id, previous_hash, self.entries_root = raw[32:48].hex(), raw[48:80], raw[80:112]
+        self.hash = leaf_hash(raw)
         require(self.entry_count >= 1, "the block is empty")
         require(
             max(self.height, self.first_sequence, self.timestamp) <= NUMBER_MAX
@@ -624,7 +630,7 @@ class Entry:
         check_text(self.author, "the author")
         check_text(self.table, "the table")
         self.key = raw[24 + author + table : -32]
-        self.value_digest = raw[-32:]
+        self.value_digest, self.hash = raw[-32:], leaf_hash(raw)
         if self.kind == 2:
             require(
                 self.salt_length == 0
@@ -748,14 +754,33 @@ def verify_receipt(
         check_value(entry, value, salt or b"")
     # 5. and 6. The paths.
     require(
-        inclusion_holds(leaf_hash(entry_raw), index, header.entry_count, entry_path, header.entries_root),
+        inclusion_holds(entry.hash, index, header.entry_count, entry_path, header.entries_root),
         "entry_path does not lead to the entries_root of the block",
     )
     require(
-        inclusion_holds(leaf_hash(header_raw), height, checkpoint.tree_size, block_path, checkpoint.root),
+        inclusion_holds(header.hash, height, checkpoint.tree_size, block_path, checkpoint.root),
         "block_path does not lead to the root of the checkpoint",
     )
     return entry, header, value, checkpoint
+
+
+class Placed(NamedTuple):
+    """An entry and its place in a ledger."""
+
+    header: Header
+    sequence: int
+    entry: Entry
+
+
+class Receipt:
+    """A receipt that is checked with the keys of its own ledger."""
+
+    def __init__(self, text: str, keyring: Keyring) -> None:
+        self.text, self.fields = text, parse_json(text)
+        signers = keyring.of(self.fields.get("checkpoint"))
+        self.entry, self.header, self.value, self.checkpoint = verify_receipt(text, signers)
+        self.sequence: int = self.fields["sequence"]
+        self.placed = Placed(self.header, self.sequence, self.entry)
 
 
 def verify_consistency(
@@ -789,9 +814,12 @@ PLAIN_COMMIT = b'{"outcome":"committed"}'
 
 
 class Part:
-    """What a transaction has written in one ledger: steps 1 to 3."""
+    """What a transaction has written in one ledger: steps 1 to 3.
 
-    def __init__(self, fields: Any, keyring: Keyring) -> None:
+    In the evidence of a write, a batch has a part that is in no bundle. Any entry may be its outcome.
+    """
+
+    def __init__(self, fields: Any, keyring: Keyring, in_bundle: bool = True) -> None:
         with reading():
             require(
                 isinstance(fields, dict)
@@ -802,25 +830,26 @@ class Part:
             )
             raw = [canonical_base64(entry, "an entry") for entry in fields["entries"]]
             previous = optional_base64(fields, "previous")
-        receipt = fields["outcome"]
-        signers = keyring.of(receipt.get("checkpoint"))
-        self.outcome, self.header, value, self.checkpoint = verify_receipt(json.dumps(receipt), signers)
-        self.value = present(
-            value if self.outcome.table == "_tx" else None, "an outcome is not an entry of _tx with its value"
+        self.receipt = receipt = Receipt(json.dumps(fields["outcome"]), keyring)
+        self.outcome, self.header, self.checkpoint = receipt.entry, receipt.header, receipt.checkpoint
+        self.value, index = receipt.value or b"", receipt.fields["entry_index"]
+        require(
+            not in_bundle or (self.outcome.table == "_tx" and receipt.value is not None),
+            "an outcome is not an entry of _tx with its value",
         )
-        self.entries, self.first = [Entry(entry) for entry in raw], receipt["sequence"] - len(raw)
+        self.entries, self.first = [Entry(entry) for entry in raw], receipt.sequence - len(raw)
+        self.placed = [Placed(self.header, *each) for each in enumerate(self.entries, self.first)]
         require(all(entry.joined for entry in self.entries), "an entry belongs to another batch than the outcome")
-        leaves = [leaf_hash(entry) for entry in raw]
+        leaves = [entry.hash for entry in self.entries]
         self.written = f'"entries":{len(raw)},"digest":"{range_root(leaves, 0, len(raw), []).hex()}"'
-        if self.value == PLAIN_COMMIT and receipt["entry_index"] > len(raw):
+        if in_bundle and self.value == PLAIN_COMMIT and index > len(raw):
             if not previous or Entry(previous).joined:
                 raise Refused("previous is not the end of another batch, so entries may be missing")
             leaves.insert(0, leaf_hash(previous))
         else:
             require(previous is None, "previous must be null")
-        first = receipt["entry_index"] - len(leaves)
-        leaves.append(leaf_hash(base64.b64decode(receipt["entry"])))
-        root = range_root(leaves, first, self.header.entry_count, hashes(fields, "path"))
+        path = hashes(fields, "path")
+        root = range_root([*leaves, self.outcome.hash], index - len(leaves), self.header.entry_count, path)
         require(root == self.header.entries_root, "a path does not lead to the entries_root of the block")
 
 
@@ -854,10 +883,19 @@ def verify_bundle(text: str, keyring: Keyring) -> list[Part]:
     return parts
 
 
+def late_entries(parts: list[Part], cut: dict[str, int]) -> list[Placed]:
+    """What a transaction that is committed within a cut writes after it. The cut has the heights by ledger id."""
+    home = parts[0].header
+    require(home.height <= cut.get(home.ledger_id, -1), "a transaction is not committed within the cut")
+    placed = [each for part in parts for each in part.placed]
+    return [each for each in placed if each.header.height > cut.get(each.header.ledger_id, NUMBER_MAX)]
+
+
 # ---- Proofs of state (LEDGER.md, section Proofs of state)
 
 TOP = b"\xff" * 249
 ESCAPED_MAX, FORKS_MAX, SLOTS = 200, 53, 1024
+WHOLE_TRANSACTIONS = "Each shard is complete after its own block. That every transaction is whole is the server's word."
 DECIMAL = "(0|[1-9][0-9]{0,15})"
 STATE_ROOT = re.compile(
     rf'\{{"version":1,"blocks":{DECIMAL},"entries":{DECIMAL},"shard":{DECIMAL},"shards":{DECIMAL},'
@@ -918,6 +956,9 @@ class Question:
             )
         self.low = label_of(key) if self.of_one_key else escape(key)
         self.high = self.low + TOP if kind != "range" else TOP if end is None else escape(end)
+
+    def covers(self, entry: Entry) -> bool:
+        return entry.table == self.table and self.low <= label_of(entry.key) < self.high
 
     def blocks(self, numbers: Sequence[int], shard: int, shards: int, default: int) -> int:
         if self.of_one_key and len(numbers) == 1:
@@ -987,7 +1028,7 @@ class Revision:
         self.entry, self.position = Entry(raw), position
         self.height, self.sequence = int.from_bytes(position[-16:-8], "big"), int.from_bytes(position[-8:], "big")
         require(
-            leaf_hash(raw) == entry_hash
+            self.entry.hash == entry_hash
             and self.entry.table == table
             and label_of(self.entry.key) == position[:-16]
             and self.sequence <= NUMBER_MAX,
@@ -997,6 +1038,18 @@ class Revision:
 
     def exists_at(self, micros: int) -> bool:
         return self.entry.kind == 1 and not 0 < self.entry.expires_at <= micros
+
+
+def late_revision(late: Placed, receipt: Receipt) -> Revision:
+    """A late entry with the value from its receipt."""
+    header, sequence, entry = late
+    require(
+        (receipt.header.hash, receipt.sequence) == (header.hash, sequence),
+        f"the receipt of the late entry {sequence} is missing",
+    )
+    position = label_of(entry.key) + header.height.to_bytes(8, "big") + sequence.to_bytes(8, "big")
+    fields = {name: receipt.fields[name] for name in ("entry", "value", "salt")}
+    return Revision(fields, position, entry.hash, entry.table)
 
 
 class StatePage:
@@ -1096,6 +1149,42 @@ class StateAnswer:
         )
         return ends
 
+    def late(self, lines: Iterator[str]) -> list[Revision]:
+        """Checks what follows the pages in a file: bundles, each with the receipts of the entries that it adds."""
+        ends, revisions = self.finish(), []
+        read = {end.checkpoint.origin[-32:]: end.at - 1 for end in ends}
+        for bundle in lines:
+            parts = verify_bundle(bundle, self.keyring)
+            home, cut, shards = parts[0], dict(read), ends[0].shards
+            if home.header.ledger_id not in cut:
+                # Only its keys tell which shard the home is.
+                keys = [entry for entry in home.entries if not entry.table.startswith("_")]
+                require(
+                    keys and len(self.question.at) == shards,
+                    "another shard has decided a transaction of the proof: give --at a height for each shard",
+                )
+                cut[home.header.ledger_id] = self.question.at[shard_of(keys[0].table, keys[0].key, shards)] - 1
+            for late in late_entries(parts, cut):
+                if late.header.ledger_id in read and self.question.covers(late.entry):
+                    receipt = present(next(lines, None), f"the receipt of the late entry {late.sequence} is missing")
+                    revisions.append(late_revision(late, Receipt(receipt, self.keyring)))
+        return revisions
+
+
+def with_late(revisions: Iterable[Revision], late: list[Revision], question: Question) -> Iterator[Revision]:
+    """Merges late revisions into those of the pages, which are in order. Only a history keeps what they replace."""
+    merged = heapq.merge(revisions, sorted(late, key=position_of), key=position_of)
+    for _, same in itertools.groupby(merged, position_of if question.kind == "history" else label_in):
+        yield list(same)[-1]
+
+
+def position_of(revision: Revision) -> bytes:
+    return revision.position
+
+
+def label_in(revision: Revision) -> bytes:
+    return revision.position[:-16]
+
 
 # ---- Files as mail, editors and shells save them (docs/verify-proofs.md). Everything is checked after these repairs.
 
@@ -1156,15 +1245,15 @@ def with_table_of_entry(text: str) -> str:
     return text
 
 
-def saved_pages(text: str) -> Iterator[StatePage]:
-    """A page ends where its object does, so it may be wrapped or indented."""
+def saved_lines(text: str) -> Iterator[str]:
+    """The pages, bundles and receipts of a proof of state. Each ends where its object does, so it may be wrapped."""
     text, begin = saved_json(text), 0
     while begin == 0 or begin < len(text):
         try:
             end = json.JSONDecoder().raw_decode(text, begin)[1]
         except (ValueError, RecursionError) as error:
             raise Unreadable(f"not JSON: {error}") from None
-        yield StatePage(text[begin:end])
+        yield text[begin:end]
         begin = end
         while text[begin : begin + 1].isspace():
             begin += 1
@@ -1246,7 +1335,7 @@ def print_bundle(parts: list[Part], policy: Policy | None, roots: str | None) ->
     confirmed = [endorsements(part.checkpoint, policy, roots) for part in parts]
     print(f"the receipt is valid: all of transaction {show(parts[0].outcome.key)} has happened")
     for part, lines in zip(parts, confirmed):
-        for sequence, entry in enumerate(part.entries, part.first):
+        for _, sequence, entry in part.placed:
             print(
                 f"  ledger {part.header.ledger_id}, entry {sequence}: {show_entry(entry)}, "
                 f"value digest {entry.value_digest.hex()}"
@@ -1291,22 +1380,29 @@ def show_answer(question: Question, count: int) -> str:
     return f"{listed} from {key}" + ("" if question.end is None else f" to before {show(question.end)}")
 
 
-def print_state(pages: Iterator[StatePage], question: Question, keyring: Keyring) -> None:
+def print_state(saved: Iterator[str], question: Question, keyring: Keyring) -> None:
     answer, now = StateAnswer(question, keyring), time.time_ns() // 1000
+    revisions, late = [], []
+    for text in saved:
+        if re.match(r'\{\s*"bundle"', text):
+            late = answer.late(itertools.chain([text], saved))
+        else:
+            revisions += answer.add(StatePage(text))
+    ends = answer.finish()
     lines = [
         f"  block {each.height}, entry {each.sequence}: {show_entry(each.entry)}"
         + (f", value {show_value(each.value)}" if each.entry.kind == 1 else "")
-        for page in pages
-        for each in answer.add(page)
+        for each in with_late(sorted(revisions, key=position_of), late, question)
         if question.kind == "history" or each.exists_at(now)
     ]
-    ends = answer.finish()
     print(f"the proof is valid: in table '{printable(question.table)}', {show_answer(question, len(lines))}")
     for line in lines:
         print(line)
     for end in ends:
         print(f"  ledger:     {end.checkpoint.origin}, after block {end.at - 1}")
     print("  not proved: what later blocks have, and that the signers' root is true. Expiry is by this machine's clock")
+    if len(ends) > 1:
+        print(f"  {WHOLE_TRANSACTIONS}")
 
 
 def main() -> int:
@@ -1360,7 +1456,7 @@ def main() -> int:
                 question = question_in(arguments)
             except Refused as refused:
                 parser.error(printable(refused))
-            print_state(saved_pages(read_text(arguments.pages)), question, keyring)
+            print_state(saved_lines(read_text(arguments.pages)), question, keyring)
             return 0
         text = (
             saved_json(read_text(arguments.receipt))

@@ -160,7 +160,8 @@ class Reply:
 
 
 def problem(status: int, error: str, **more: object) -> Reply:
-    body = json.dumps({"status": status, "error": error, "message": "as the test wants", **more})
+    form = {"success": False, "type": f"urn:blockdb:problem:{error}", "status": status}
+    body = json.dumps({**form, "error": error, "message": "as the test wants", **more})
     return Reply(status, body.encode(), "application/problem+json")
 
 

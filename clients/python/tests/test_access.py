@@ -17,7 +17,7 @@ def test_a_password_and_a_token(copy: Server, keys: str, name: str) -> None:
     principal = copy.ask("auth/principals", {"name": name, "role": "writer"})["principal"]["id"]
     token = copy.ask("auth/tokens", {"principal": principal})["token"]
     with Client(copy.url, keys=keys, tls=copy.tls, token=token + "\n") as writer:
-        writer.put("k", "v", table=name)
+        assert writer.put("k", "v", table=name, verify=True).verified
         with pytest.raises(blockdb.ForbiddenError):
             writer.get("k", table=name)
     with Client(copy.url, keys=keys, tls=copy.tls, auth=ADMIN) as admin, admin.watch(table=name, start=0) as watch:

@@ -3,17 +3,19 @@
 import itertools
 import json
 import pickle
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from decimal import Decimal
+from functools import partial
 from typing import Any
 
 import pytest
 
 import blockdb
 from blockdb import Client, Delete, Put
-from support import Proxy, Server, found, problem
+from support import Proxy, found
 
 ODD_KEYS = [b".", b"..", b"../a", b"%2F", b"/", b"a//b", b"\0", b"\xff\xfe", b"? #+&=", "é✓".encode(), b"k" * 64000]
 
@@ -83,26 +85,43 @@ def test_a_batch_with_conditions_is_all_or_nothing(db: Client, table: str) -> No
         db.delete("a", table=table)
 
 
-def test_the_server_decides_when_an_entry_has_expired(proxied: Client, proxy: Proxy, table: str) -> None:
+def test_the_client_decides_when_an_entry_has_expired(
+    proxied: Client, table: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     commit = proxied.put("k", "1", table=table, ttl=timedelta(hours=1))
     expiry = found(proxied.get("k", table=table)).expires_at
     assert expiry
     assert timedelta(minutes=50) < expiry - commit.timestamp < timedelta(minutes=70)
-    proxy.first("/get", problem(404, "NotFound"))
-    assert proxied.get("k", table=table) is None
+    later = time.time_ns() + 2 * 3600 * 10**9
+    monkeypatch.setattr(time, "time_ns", lambda: later)
+    with proxied.transaction(read_only=True) as tx:
+        assert proxied.get("k", table=table) is proxied.get("k", table=table, at=commit.height) is None
+        assert tx.get("k", table=table) is None
+        assert [*proxied.scan(table=table), *proxied.find(table=table), *tx.scan(table=table)] == []
+    assert [entry.text for entry in proxied.history("k", table=table)] == ["1"]
 
 
-def test_an_erased_value(db: Client, server: Server, name: str) -> None:
+def test_an_erased_value(db: Client, name: str) -> None:
     created = db.create_table(name, policy="versioned", erasable=True)
     assert created == blockdb.Table(name, "versioned", True)
     assert created in db.tables()
-    sequence = db.put("k", "secret", table=name).sequence
-    assert found(db.get("k", table=name)).text == "secret"
-    server.ask("erase", {"table": name, "key": "k", "sequence_number": sequence, "reason": "test"})
-    with pytest.raises(blockdb.ErasedError):
-        db.get("k", table=name)
-    for entry in (*db.scan(table=name), *db.history("k", table=name), found(db.receipt("k", table=name))):
-        assert (entry.value, entry.deleted, entry.verified) == (None, False, True)
+    db.put("a", "kept", table=name)
+    commit = db.put("k", "secret", table=name)
+    running = db.scan(table=name)
+    assert next(running).state == "present"
+    erasure = db.erase("k", table=name, sequence=commit.sequence, reason="test")
+    assert erasure == db.erase("k", table=name, sequence=commit.sequence, reason="test")
+    assert (erasure.pending, erasure.copies) == (False, ())
+    with db.transaction(read_only=True) as tx:
+        gets: list[Callable[..., object]] = [db.get, partial(db.get, at=commit.height), tx.get]
+        for get in gets:
+            with pytest.raises(blockdb.ErasedError) as erased:
+                get("k", table=name)
+            assert erased.value.state == "erased"
+    for entry in (next(running), *db.history("k", table=name), found(db.receipt("k", table=name))):
+        assert (entry.value, entry.state, entry.verified) == (None, "erased", True)
+        assert entry.erasure_sequence == erasure.sequence
+    assert [entry.state for entry in db.scan(table=name, verify=False)] == ["present", "erased"]
 
 
 def test_a_scan_is_lazy_and_shows_one_moment(proxied: Client, proxy: Proxy, db: Client, table: str) -> None:
@@ -130,6 +149,25 @@ def test_find(db: Client, table: str) -> None:
         list(db.find("name = = 1", table=table))
 
 
+def test_sums_groups_and_counts(db: Client, table: str) -> None:
+    totals = [("a", "0.1"), ("a", "12345678901234567.2"), ("b", "7"), ("b", '"12,40"')]
+    first = db.batch(Put(str(i), f'{{"who":"{who}","total":{n}}}', table=table) for i, (who, n) in enumerate(totals))
+    db.put("9", '{"who":"c","total":1}', table=table)
+    groups = list(db.groups(table=table, group_by="who", sum="total", at=first.height, page_size=1, verify=False))
+    assert [(group.count, *group.values.values()) for group in groups] == [
+        (2, "a", Decimal("12345678901234567.3")),
+        (2, "b", 7),
+    ]
+    assert groups[0].gaps == (blockdb.Gap("total", missing=0, unreadable=1),)
+    [both] = db.groups("total < 10", table=table, min="total", max="total", verify=False)
+    assert both.values == {"min(total)": Decimal("0.1"), "max(total)": 7}
+    count = partial(db.count, table=table, verify=False)
+    assert (count(), count(at=first.height), count(start="1", stop="3"), count("who = 'b'")) == (5, 4, 2, 2)
+    for unproved in (db.count, partial(db.groups, sum="total")):
+        with pytest.raises(ValueError, match="verify=False"):
+            unproved(table=table)
+
+
 def test_json_keeps_decimals_exact() -> None:
     entry = blockdb.Entry(table="t", key=b"k", value=b"[0.1, 0.2, 12345678901234567.89]", sequence=1)
     assert sum(entry.json()) == Decimal("12345678901234568.19")
@@ -154,6 +192,13 @@ def test_threads_share_a_client(db: Client, name: str) -> None:
         (lambda db: db.put("k", 5), "bytes or str"),
         (lambda db: db.get("k", verify=True), "keys="),
         (lambda db: db.scan(verify=True), "keys="),
+        (lambda db: db.put("k", "v", verify=True), "keys="),
+        (lambda db: db.transaction(verdict=blockdb.Verdict()), "keys="),
+        (lambda db: db.get("k", verify=False, verdict=blockdb.Verdict()), "no verdict"),
+        (lambda db: db.get("k", at=-1), "must be a height"),
+        (lambda db: db.history("k", at=1), "only a verified history"),
+        (lambda db: db.groups(), "needs group_by"),
+        (lambda db: db.count("n = 1", prefix="a"), "not both"),
         (lambda db: db.receipt("k"), "keys="),
         (lambda db: db.watch(after="a\r\nX: y"), "Last-Event-ID"),
     ],

@@ -8,7 +8,7 @@ import textwrap
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -183,7 +183,6 @@ def test_nothing_falls_back(proved: Client, proxy: Proxy, filled: Filled, table:
             lambda: proved.find(table=filled.table),
             lambda: proved.watch(table=filled.table),
             lambda: proved.scan(table=filled.table, reverse=True),
-            lambda: proved.get("a", table=filled.table, at=datetime.now()),
             lambda: tx.get("a", table=filled.table),
             lambda: tx.scan(table=filled.table),
         ]

@@ -72,7 +72,11 @@ FOREIGN = Reply(503, b"<h1>busy</h1>", "text/html")
         (problem(400, "InvalidRequest"), False, False, False),
         (problem(401, "Unauthorized"), False, False, False),
         (problem(404, "NotFound", reason="NO_SUCH_PATH"), False, False, False),
-        (replace(FOREIGN, status=404), False, False, False),
+        (replace(FOREIGN, status=404), False, False, True),
+        (replace(FOREIGN, status=520), True, True, True),
+        (replace(FOREIGN, status=429), True, True, True),
+        (replace(problem(400, "InvalidRequest"), status=409), False, False, True),
+        (problem(409, "DuplicateKey").changed("urn:blockdb", "urn:gateway"), False, False, True),
         (replace(FOREIGN, status=200), True, True, True),
         (Reply(307, headers={"Location": "/elsewhere"}), True, True, True),
         (Reply(body=b'{"success":false}'), True, True, True),
@@ -94,7 +98,7 @@ def test_what_is_repeated(
     assert isinstance(write.value, blockdb.OutcomeUnknownError) == in_doubt
     assert (len(proxy.seen("/batch")) > 1) == write_again
     assert write.value.code == read.value.code
-    assert write.value.retry_safe == (write_again or not in_doubt)
+    assert write.value.retry_safe == (reply is None or b'"retry_safe": false' not in reply.body)
     assert not proxy.seen("elsewhere")
 
 
@@ -149,8 +153,9 @@ def test_the_next_address_is_asked(server: Server, proxy: Proxy, clock: Clock, n
 
 
 def test_a_wrong_path_does_not_make_a_key_absent(server: Server) -> None:
-    with Client(server.url + "/api/wrong") as db, pytest.raises(blockdb.RefusedError, match="not answer as BlockDB"):
+    with Client(server.url + "/api/wrong") as db, pytest.raises(blockdb.RefusedError, match="404") as refused:
         db.get("k")
+    assert (type(refused.value), refused.value.code) == (blockdb.RefusedError, None)
 
 
 def test_a_renewed_token_is_tried_once(proxy: Proxy) -> None:

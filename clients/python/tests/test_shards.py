@@ -3,6 +3,8 @@
 import hashlib
 import itertools
 import json
+import re
+import sys
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -11,7 +13,7 @@ from urllib.parse import quote
 import pytest
 
 import blockdb
-from blockdb import Client, Put, _transport
+from blockdb import Client, Put, _transport, _verifier
 from support import Forger, Proxy, Server, b64, found, problem, wait_until
 
 Cluster = tuple[Server, Server]
@@ -94,6 +96,57 @@ def test_a_write_to_both_shards_is_read_at_once(cluster: Cluster, db: Client, ta
         for number in range(5):
             writer.batch(Put(key_in(shard, table), str(number), table=table) for shard in (number % 2, 1 - number % 2))
             assert found(db.get(key_in(1 - number % 2, table), table=table)).json() == number
+
+
+def test_a_transaction_is_whole_at_the_time_of_its_commit(
+    cluster: Cluster,
+    db: Client,
+    proxy: Proxy,
+    name: str,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    db.create_table(name, policy="versioned", proved=True, erasable=True)
+    home, other = key_in(0, name), key_in(1, name)
+    db.batch(Put(key, "old", table=name) for key in (home, other))
+    commit = db.batch((Put(key, "new", table=name) for key in (home, other)), verify=True)
+    assert [place.ledger_id for place in commit.places] == ledgers(cluster)
+    assert len(db.bundle(str(commit.transaction_id))) == 2
+    cut = (commit.height, commit.places[1].height - 1)  # The other shard writes its part after the commit.
+    moments: list[blockdb.At] = [cut, commit.timestamp]
+    with Client(proxy.url, keys=cluster[0].keys(), proved=True) as proved:
+        for client, at in itertools.product((db, proved), moments):
+            verdict = blockdb.Verdict()
+            assert [entry.text for entry in client.scan(table=name, at=at, page_size=1, verdict=verdict)] == ["new"] * 2
+            assert "transactions" in verdict.unproved
+            assert found(client.get(other, table=name, at=at)).text == "new"
+            assert [entry.text for entry in client.history(other, table=name, at=at)] == ["old", "new"]
+        late = next(str(entry.receipt) for entry in list(proved.scan(table=name, at=cut)) if entry.key == other)
+    pages = [proxy.pass_on(asked).body.decode() for asked in proxy.seen("/state/scan")[-2:]]
+    bundle = str(db.bundle(str(commit.transaction_id))[0].receipt)
+
+    def checked(*lines: str) -> str:
+        (tmp_path / "proof").write_text("\n".join(lines), encoding="utf-8")
+        question = ["--key", cluster[0].keys(), "--table", name, "--at", f"{cut[0]}.{cut[1]}"]
+        monkeypatch.setattr(sys, "argv", ["", "state", str(tmp_path / "proof"), *question])
+        return f"{_verifier.main()} {''.join(capsys.readouterr())}"
+
+    assert re.findall("^0|exactly . keys|'old'|'new'", checked(*pages, bundle, late)) == [
+        "0",
+        "exactly 2 keys",
+        "'new'",
+        "'new'",
+    ]
+    assert "That every transaction is whole is the server's word" in checked(*pages)
+    for receipts in ([], [str(found(db.get(home, table=name)).receipt)]):
+        assert checked(*pages, bundle, *receipts).startswith("1 REFUSED: the receipt of the late entry")
+
+    db.erase(other, table=name, sequence=commit.places[1].sequence, reason="test")
+    assert [entry.state for entry in db.history(other, table=name, at=cut)] == ["present", "erased"]
+    proxy.rules["/moment"] = lambda asked: problem(404, "NotFound", reason="NO_SUCH_PATH")
+    with pytest.raises(blockdb.UnprovedError, match="upgrade the server"):
+        list(db.scan(table=name, at=cut))
 
 
 def test_a_watch_goes_on_at_another_member(cluster: Cluster, db: Client, proxy: Proxy, table: str) -> None:
@@ -181,7 +234,8 @@ def test_proved_reads(cluster: Cluster, proxy: Proxy, name: str) -> None:
             list(db.scan(table=name, at=heights[0]))
 
         ledgers = [checkpoint.origin[-32:] for checkpoint in db.checkpoints()]
-        proxy.misdirect("/state/", ledgers[1], ledgers[0])  # shard 1 is missing
+        page = proxy.pass_on([asked for asked in proxy.seen("/state/scan") if ledgers[0] in asked.path][-1])
+        proxy.rules["/state/"] = lambda asked: page if ledgers[1] in asked.path else proxy.pass_on(asked)
         with pytest.raises(blockdb.UnprovedError, match="belongs to ledger"):
             next(db.scan(table=name))
         proxy.rules = {"_shards": lambda asked: problem(404, "NotFound")}  # and the server denies that it exists

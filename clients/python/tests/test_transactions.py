@@ -4,7 +4,7 @@ import pytest
 
 import blockdb
 from blockdb import Client, Put, Transaction
-from support import Proxy, Server, b64, found
+from support import Proxy, Server, b64, found, problem
 
 
 def test_it_sees_its_own_writes_and_commits_them_together(db: Client, table: str) -> None:
@@ -102,8 +102,11 @@ def test_a_commit_that_may_still_arrive_is_unknown(proxied: Client, proxy: Proxy
     with pytest.raises(blockdb.OutcomeUnknownError) as unknown:
         proxied.transact(work)
     assert not unknown.value.retry_safe
-    proxy.rules.clear()
     [tx] = begun
+    proxy.rules["/commit"] = lambda asked: problem(503, "NoLeader")  # That says nothing of the earlier call.
+    with pytest.raises(blockdb.OutcomeUnknownError):
+        tx.commit()
+    proxy.rules.clear()
     assert tx.commit()
     assert found(proxied.get("k", table=table)).text == "v"
 

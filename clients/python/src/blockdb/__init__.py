@@ -1,7 +1,7 @@
-"""A client of BlockDB that checks the proof of what it reads. Begin with `Client`."""
+"""A client of BlockDB that checks the proof of what it reads and writes. Begin with `Client`."""
 
 from ._client import Client
-from ._model import Commit, Data, Delete, Entry, Put, Table, quote
+from ._model import At, Commit, Data, Delete, Entry, Erasure, Gap, Group, Place, Put, Table, Verdict, quote
 from ._proofs import Keys, verify_receipt
 from ._transaction import Transaction
 from ._verifier import Checkpoint
@@ -29,6 +29,7 @@ from .errors import (
 )
 
 __all__ = [
+    "At",
     "Checkpoint",
     "Client",
     "Commit",
@@ -39,14 +40,18 @@ __all__ = [
     "DuplicateKeyError",
     "Entry",
     "ErasedError",
+    "Erasure",
     "Error",
     "ForbiddenError",
+    "Gap",
+    "Group",
     "HistoryError",
     "Keys",
     "LedgerConflictError",
     "MalformedAnswerError",
     "NotFoundError",
     "OutcomeUnknownError",
+    "Place",
     "Put",
     "RefusedError",
     "SignatureError",
@@ -57,6 +62,7 @@ __all__ = [
     "UnauthorizedError",
     "UnprovedError",
     "UnreachableError",
+    "Verdict",
     "VerificationError",
     "Watch",
     "quote",

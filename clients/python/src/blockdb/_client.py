@@ -2,38 +2,44 @@
 
 import os
 import ssl
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
-from datetime import datetime, timedelta, timezone
+from datetime import timedelta
 from typing import TypeVar
 
 from ._checkpoints import FileStore, MemoryStore
 from ._connection import Pool, Server
-from ._listing import Page, Range, paged, with_values
+from ._listing import Range
 from ._model import (
     DEFAULT,
+    At,
     Commit,
     Data,
     Delete,
     Entry,
+    Erasure,
+    Group,
     Policy,
     Put,
     Table,
-    read_entry,
-    read_found,
+    Verdict,
+    read_erasure,
+    read_groups,
     read_table,
     to_bytes,
 )
-from ._proofs import Keys, read_policy, read_signers
+from ._moment import Asked
+from ._proofs import Keys, read_policy, read_signers, to_entry
+from ._prover import Prover
+from ._reads import PlainReads, VerifiedRead
 from ._state import ProvedReads, unprovable
 from ._transaction import Transaction, transact
 from ._transport import Transport
 from ._trust import Trust
 from ._verifier import Checkpoint
 from ._watch import Watch
-from ._wire import Fields, Request, about_key, encoded, escaped
+from ._wire import Repeat, Request, encoded, escaped
 from ._writer import Writer
-from .errors import NotFoundError
 
 T = TypeVar("T")
 
@@ -41,8 +47,9 @@ T = TypeVar("T")
 class Client:
     """A client of one server, or of several members of one cluster. Any number of threads can share it.
 
-    With `keys`, every read checks the receipt of each entry that it returns, unless you pass `verify=False`. Without
-    them nothing is verified, and a read with `verify=True` raises a ValueError.
+    With `keys`, every read checks the receipt of each entry that it returns, unless you pass `verify=False`. A write
+    is verified if you pass `verify=True`. Without keys nothing is verified, and `verify=True` raises a ValueError.
+    A `Verdict` that you pass as `verdict` also demands verification, and then says what is not proved.
 
     With `proved=True`, `get`, `history` and `scan` also prove that nothing is missing. They need a proved table, and
     their answers have the client's own writes. A read that cannot be proved raises, unless you pass `verify=False`.
@@ -100,7 +107,8 @@ class Client:
         store = MemoryStore() if checkpoint_file is None else FileStore(checkpoint_file)
         self._trust = None if keys is None else Trust(self._transport, read_signers(keys), threshold, store)
         self._proved = ProvedReads(self._required_trust()) if proved else None
-        self._writer = Writer(self._transport, self._trust.given[0] if self._trust else None)
+        self._plain = PlainReads(self._transport)
+        self._writer = Writer(self._transport, self._trust, self._proved)
 
     def __enter__(self) -> "Client":
         return self
@@ -124,6 +132,8 @@ class Client:
         if_sequence: int | None = None,
         if_absent: bool = False,
         request_id: str | None = None,
+        verify: bool = False,
+        verdict: Verdict | None = None,
     ) -> Commit:
         """Puts a key, and returns when that is durable.
 
@@ -132,35 +142,64 @@ class Client:
             if_sequence: Writes only if this is the key's newest revision, and raises a `ConflictError` otherwise.
             if_absent: Writes only if the key is absent, and raises a `ConflictError` otherwise.
             request_id: The server does a write with the same id only once in 24 hours. The client makes its own ids.
+            verify: Proves that the ledger has the write as it was sent, or raises an `OutcomeUnknownError`.
         """
         put = Put(key, value, table=table, ttl=ttl, if_sequence=if_sequence, if_absent=if_absent)
-        return self.batch([put], request_id=request_id)
+        return self.batch([put], request_id=request_id, verify=verify, verdict=verdict)
 
     def delete(
-        self, key: Data, *, table: str = DEFAULT, if_sequence: int | None = None, request_id: str | None = None
+        self,
+        key: Data,
+        *,
+        table: str = DEFAULT,
+        if_sequence: int | None = None,
+        request_id: str | None = None,
+        verify: bool = False,
+        verdict: Verdict | None = None,
     ) -> Commit:
         """Deletes a key of a versioned table. Its history stays. The arguments are those of `put`."""
-        return self.batch([Delete(key, table=table, if_sequence=if_sequence)], request_id=request_id)
+        delete = Delete(key, table=table, if_sequence=if_sequence)
+        return self.batch([delete], request_id=request_id, verify=verify, verdict=verdict)
 
-    def batch(self, operations: Iterable[Put | Delete], *, request_id: str | None = None) -> Commit:
+    def batch(
+        self,
+        operations: Iterable[Put | Delete],
+        *,
+        request_id: str | None = None,
+        verify: bool = False,
+        verdict: Verdict | None = None,
+    ) -> Commit:
         """Writes all operations or none. All their conditions must hold."""
-        commit = self._writer.write(list(operations), request_id)
-        if self._proved:
-            self._proved.wrote(commit)
-        if self._trust:
-            self._trust.check_related(commit.ledger_id)
-        return commit
+        return self._writer.write(list(operations), request_id, self._write_prover(verify, verdict))
 
-    def transaction(self, *, read_only: bool = False) -> Transaction:
-        """Begins a transaction. With `read_only` it reads any amount at one moment, and meets no conflict."""
-        return Transaction(self._transport, self._trust, self._proved, read_only)
+    def transaction(
+        self, *, read_only: bool = False, verify: bool = False, verdict: Verdict | None = None
+    ) -> Transaction:
+        """Begins a transaction. With `read_only` it reads any amount at one moment, and meets no conflict.
 
-    def transact(self, work: Callable[[Transaction], T]) -> T:
+        With `verify` its commit proves that the ledger has its writes as they were sent.
+        """
+        prover, proved = self._write_prover(verify, verdict), self._proved is not None
+        return Transaction(
+            self._transport, self._trust, self._writer, only_writes=proved, read_only=read_only, prover=prover
+        )
+
+    def transact(self, work: Callable[[Transaction], T], *, verify: bool = False, verdict: Verdict | None = None) -> T:
         """Runs a function in a transaction, commits it, and returns the function's result.
 
         After a conflict or a lost connection the function runs again, for as long as `retry_for` allows.
         """
-        return transact(self._transport, self._trust, self._proved, work)
+        return transact(self._transport, lambda: self.transaction(verify=verify, verdict=verdict), work)
+
+    def erase(self, key: Data, *, sequence: int, reason: str, table: str = DEFAULT) -> Erasure:
+        """Destroys the value of one revision in an erasable table. Erasing it again has no effect.
+
+        The ledger keeps the reason forever, so it must not name a person.
+        """
+        raw = to_bytes(key)
+        body = {"table": table, "key": raw, "encoding": "base64", "sequence_number": sequence, "reason": reason}
+        ledger = self._trust.holder(table, raw).id if self._trust else None  # Another database refuses this.
+        return self._transport.call(Request("erase", {"ledger": ledger}, body, Repeat.SAFE_WRITE), read_erasure)
 
     # ---- Tables
 
@@ -188,32 +227,25 @@ class Client:
     # ---- Reading
 
     def get(
-        self, key: Data, *, table: str = DEFAULT, at: int | datetime | None = None, verify: bool | None = None
+        self,
+        key: Data,
+        *,
+        table: str = DEFAULT,
+        at: At | None = None,
+        verify: bool | None = None,
+        verdict: Verdict | None = None,
     ) -> Entry | None:
-        """The value of a key, now or `at` an earlier height or time. Returns None if the key is absent.
+        """The value of a key, now or `at` an earlier moment. Returns None if the key is absent.
 
         Only a client with `proved=True` proves absence, and that the revision is the newest one.
         """
-        if self._proved and verify is not False:
-            return self._proved.get(table, to_bytes(key), at)
-        raw, trust, at = to_bytes(key), self._verifier(verify), _in_utc(at)
-        if trust and at is None:
-            entry = trust.receipt(table, raw)
-            if entry is None or entry.deleted:
-                return None
-            if entry.value is not None and entry.expires_at is None:
-                return entry
-            # Only the server can say whether the entry has expired by its clock, or why the value is withheld.
-        try:
-            request = about_key("get", table, raw, at=_moment(at))
-            entry = self._transport.call(request, lambda found: read_found(found, table, raw))
-        except NotFoundError:
-            if trust:
-                trust.check_current(table, raw)
-            return None
-        if trust:
-            return trust.confirm(entry, at)
-        if self._trust:
+        raw, asked, prover = to_bytes(key), Asked.of(at), self._prover(verify, verdict)
+        if prover and self._proved:
+            return self._proved.get(prover, table, raw, asked)
+        if prover:
+            return VerifiedRead(prover, table, asked).get(raw)
+        entry = self._plain.get(table, raw, asked.parameter)
+        if entry and self._trust:
             self._trust.check_related(entry.ledger_id)
         return entry
 
@@ -225,23 +257,23 @@ class Client:
         start: Data | None = None,
         stop: Data | None = None,
         reverse: bool = False,
-        at: int | Sequence[int] | datetime | None = None,
+        at: At | None = None,
         page_size: int | None = None,
         verify: bool | None = None,
+        verdict: Verdict | None = None,
     ) -> Iterator[Entry]:
         """The entries with a prefix, or from `start` to before `stop`, at one moment and in the order of their keys.
 
-        Only a client with `proved=True` proves that the list is complete, once the iterator has ended. Then each shard
-        answers at a moment of its own, and `at` has one height for each shard.
+        Only a client with `proved=True` proves that the list is complete, once the iterator has ended.
         """
-        wanted = Range.of(table, prefix, start, stop)
-        if self._proved and verify is not False:
+        wanted, asked, prover = Range.of(table, prefix, start, stop), Asked.of(at), self._prover(verify, verdict)
+        if prover and self._proved:
             if reverse:
                 raise unprovable("a reversed list", "reverse the result, or pass verify=False")
-            return self._proved.scan(wanted, at, page_size)
-        if isinstance(at, Sequence):
-            raise ValueError("only a proved scan takes several heights as at")
-        return self._select("scan", wanted, at, verify, reverse=reverse, limit=page_size)
+            return self._proved.scan(prover, wanted, asked, page_size)
+        if prover:
+            return VerifiedRead(prover, table, asked).scan(wanted, reverse, page_size)
+        return self._plain.select("scan", wanted, asked.parameter, {"reverse": reverse, "limit": page_size})
 
     def find(
         self,
@@ -250,56 +282,93 @@ class Client:
         table: str = DEFAULT,
         order: str | None = None,
         scan_limit: int | None = None,
-        at: int | datetime | None = None,
+        at: At | None = None,
         page_size: int | None = None,
         verify: bool | None = None,
+        verdict: Verdict | None = None,
     ) -> Iterator[Entry]:
         """The entries whose JSON values fit conditions such as `total >= 1000`. Use `quote` for input from users.
 
         It is not proved that the list is complete or in order, or that its entries fit the conditions.
         """
-        if self._proved and verify is not False:
+        asked, prover = Asked.of(at), self._prover(verify, verdict)
+        query: dict[str, object] = {"where": where, "order": order, "scan_limit": scan_limit, "limit": page_size}
+        if prover and self._proved:
             raise unprovable("find", "scan a prefix, or pass verify=False")
-        query = {"where": where, "order": order, "scan_limit": scan_limit, "limit": page_size}
-        return self._select("find", Range(table), at, verify, **query)
+        if prover:
+            return VerifiedRead(prover, table, asked).find(query)
+        return self._plain.select("find", Range(table), asked.parameter, query)
 
-    def _select(
-        self, route: str, wanted: Range, at: int | datetime | None, verify: bool | None, **query: object
-    ) -> Iterator[Entry]:
-        trust, at = self._verifier(verify), _in_utc(at)
+    def groups(
+        self,
+        where: str | None = None,
+        *,
+        table: str = DEFAULT,
+        group_by: str | None = None,
+        sum: str | None = None,
+        min: str | None = None,
+        max: str | None = None,
+        scan_limit: int | None = None,
+        at: At | None = None,
+        page_size: int | None = None,
+        verify: bool | None = None,
+    ) -> Iterator[Group]:
+        """Exact sums, least and greatest values of the entries that `find` would give, such as `sum="total, tax"`.
 
-        def fetch(cursor: str | None) -> Page:
-            page = {"cursor": cursor} if cursor else {"at": _moment(at)}  # A cursor contains its moment.
-            return self._transport.call(Request(route, {**wanted.parameters(), **query, **page}), wanted.read_page)
+        `group_by="date:month"` gives a row for each month. Nothing is proved, so with keys it needs `verify=False`.
+        """
+        self._check_may_believe("a sum or a group", verify)
+        totals = {"group_by": group_by, "sum": sum, "min": min, "max": max}
+        if not any(totals.values()):
+            raise ValueError("groups needs group_by, sum, min or max")
+        query = {"table": table, "where": where, **totals, "scan_limit": scan_limit, "limit": page_size}
+        return self._plain.pages("find", dict(query), Asked.of(at).parameter, read_groups)
 
-        return trust.confirm_all(paged(fetch), at) if trust else paged(fetch)
+    def count(
+        self,
+        where: str | None = None,
+        *,
+        table: str = DEFAULT,
+        prefix: Data | None = None,
+        start: Data | None = None,
+        stop: Data | None = None,
+        scan_limit: int | None = None,
+        at: At | None = None,
+        verify: bool | None = None,
+    ) -> int:
+        """How many entries `find` or `scan` would give. Nothing is proved, so with keys it needs `verify=False`."""
+        self._check_may_believe("a count", verify)
+        wanted = Range.of(table, prefix, start, stop)
+        query = wanted.parameters() | {"count": True}
+        if where is not None:
+            if wanted != Range(table):
+                raise ValueError("pass conditions or a range of keys, not both")
+            query |= {"where": where, "scan_limit": scan_limit}
+        route, moment = "scan" if where is None else "find", Asked.of(at).parameter
+        return sum(self._plain.pages(route, query, moment, lambda page: [page.required("count", int)]))
 
     def history(
-        self, key: Data, *, table: str = DEFAULT, page_size: int | None = None, verify: bool | None = None
+        self,
+        key: Data,
+        *,
+        table: str = DEFAULT,
+        at: At | None = None,
+        page_size: int | None = None,
+        verify: bool | None = None,
+        verdict: Verdict | None = None,
     ) -> Iterator[Entry]:
-        """All revisions of a key, the oldest first, also deletions.
+        """All revisions of a key, the oldest first, also deletions. Only a verified history takes `at`.
 
         Only a client with `proved=True` proves that the list is complete, once the iterator has ended.
         """
-        if self._proved and verify is not False:
-            return self._proved.history(table, to_bytes(key), page_size)
-        raw, trust = to_bytes(key), self._verifier(verify)
-
-        def read(page: Fields) -> Page:
-            revisions = [read_entry(each, table, raw) for each in with_values(page, "revisions")]
-            return revisions, page.optional("cursor", str)
-
-        def fetch(cursor: str | None) -> Page:
-            try:
-                return self._transport.call(about_key("history", table, raw, cursor=cursor, limit=page_size), read)
-            except NotFoundError:
-                if cursor:
-                    raise
-                if trust:
-                    trust.check_current(table, raw)
-                return [], None
-
-        return map(trust.confirm, paged(fetch)) if trust else paged(fetch)
+        raw, asked, prover = to_bytes(key), Asked.of(at), self._prover(verify, verdict)
+        if prover and self._proved:
+            return self._proved.history(prover, table, raw, asked, page_size)
+        if prover:
+            return VerifiedRead(prover, table, asked).history(raw, page_size)
+        if at is not None:
+            raise ValueError("only a verified history takes at")
+        return self._plain.history(table, raw, page_size)
 
     def watch(
         self,
@@ -337,19 +406,33 @@ class Client:
         `witnesses` and `stamp_ca` demand what they do in `verify_receipt`. Until the server has such a receipt, this
         raises a `RefusedError` with the status 409.
         """
-        trust, policy = self._required_trust(), None if witnesses is None else read_policy(witnesses)
-        entry = trust.receipt(table, to_bytes(key), sequence)
+        prover, policy = Prover(self._required_trust()), None if witnesses is None else read_policy(witnesses)
+        entry = prover.entry(table, to_bytes(key), sequence)
         if entry is None or (policy is None and stamp_ca is None):
             return entry
-        return trust.endorsed(entry, policy, None if stamp_ca is None else os.fspath(stamp_ca))
+        return prover.endorsed(entry, policy, None if stamp_ca is None else os.fspath(stamp_ca))
 
     def bundle(self, transaction_id: str) -> list[Entry]:
         """Proves that a transaction has written exactly these entries. They have no values, and share one receipt."""
-        return self._required_trust().bundle(transaction_id)
+        text, parts = Prover(self._required_trust()).bundle(transaction_id)
+        return [to_entry(placed, None, text) for part in parts for placed in part.placed]
 
     def checkpoints(self) -> list[Checkpoint]:
         """Fetches, checks and remembers the newest checkpoint of each ledger, in the order of the shards."""
-        return self._required_trust().checkpoints()
+        return [ledger.newest() for ledger in self._required_trust().ledgers()]
+
+    def _prover(self, verify: bool | None, verdict: Verdict | None) -> Prover | None:
+        if verdict and verify is False:
+            raise ValueError("a call with verify=False has no verdict")
+        trust = self._verifier(True if verdict else verify)
+        return Prover(trust, verdict) if trust else None
+
+    def _write_prover(self, verify: bool, verdict: Verdict | None) -> Prover | None:
+        return self._prover(bool(verify or verdict), verdict)
+
+    def _check_may_believe(self, what: str, verify: bool | None) -> None:
+        if self._verifier(verify):
+            raise ValueError(f"no receipt proves {what}: pass verify=False to take the server's word")
 
     def _verifier(self, verify: bool | None) -> Trust | None:
         return self._trust if verify is None else self._required_trust() if verify else None
@@ -358,11 +441,3 @@ class Client:
         if self._trust is None:
             raise ValueError("nothing can be verified without the ledger's public keys: pass keys= to the client")
         return self._trust
-
-
-def _in_utc(at: int | datetime | None) -> int | datetime | None:
-    return at.astimezone(timezone.utc) if isinstance(at, datetime) else at
-
-
-def _moment(at: int | datetime | None) -> int | str | None:
-    return at.isoformat() if isinstance(at, datetime) else at

@@ -2,10 +2,13 @@
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from typing import TypeVar
 
 from ._model import Data, Entry, read_entry, to_bytes
 from ._wire import Fields
 from .errors import MalformedAnswerError
+
+T = TypeVar("T")
 
 Page = tuple[list[Entry], str | None]
 
@@ -44,7 +47,7 @@ def with_values(page: Fields, name: str) -> list[Fields]:
     return entries
 
 
-def paged(fetch: Callable[[str | None], Page]) -> Iterator[Entry]:
+def paged(fetch: Callable[[str | None], tuple[list[T], str | None]]) -> Iterator[T]:
     """Fetches the next page when the previous one is used up."""
     cursor = None
     while True:

@@ -1,11 +1,13 @@
 """What the client takes and returns."""
 
 import json
+from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from typing import Any, Literal, overload
 
+from ._verifier import WHOLE_TRANSACTIONS
 from ._wire import Fields, given
 
 DEFAULT = "default"
@@ -14,6 +16,46 @@ Data = bytes | bytearray | memoryview | str
 """A key or a value. A text stands for its UTF-8."""
 
 Policy = Literal["write-once", "versioned"]
+
+At = int | Sequence[int] | datetime | date | str
+"""A height, a cut with one height for each shard, a time, or the end of a day in UTC. Today's date is the present.
+
+A text has one of these in the form that the server takes, such as "12.40.7".
+"""
+
+EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+
+_SENTENCES = {
+    "newest": "That a revision is the newest one is the server's word.",
+    "absent": "That the key is absent is the server's word.",
+    "complete": "That no row is missing is the server's word.",
+    "matches": "That the rows fit the conditions and the order is the server's word.",
+    "withheld": "The server withholds a value, and proves no erasure.",
+    "time": "The time is unproved: that these blocks end at it is the server's word.",
+    "later-block": "No later block was shown, so the answer is as new as the newest checkpoint that the client knows.",
+    "last-seconds": "With shards, the answer may lack blocks of the last two seconds before its time.",
+    "transactions": WHOLE_TRANSACTIONS,
+    "conditions": "That the reads and conditions of the write have held is the server's word.",
+}
+
+
+@dataclass
+class Verdict:
+    """What the answer of one verified call rests on. Pass a new one as `verdict`, and the call fills it in.
+
+    That of a list covers the rows that the list has given so far. If the call raises, it says nothing.
+    """
+
+    keys: set[str] = field(default_factory=set)
+    """The trusted keys that have signed the evidence."""
+    heights: dict[str, int] = field(default_factory=dict)
+    """For each ledger id, the last block of the state that was read. A receipt of the present names none."""
+    unproved: set[str] = field(default_factory=set)
+    """A word for each thing that is not proved, such as "newest" or "time"."""
+
+    def sentences(self) -> list[str]:
+        """A sentence for each thing that is not proved."""
+        return [sentence for word, sentence in _SENTENCES.items() if word in self.unproved]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -33,10 +75,12 @@ class Entry:
     expires_at: datetime | None = None
     author: str | None = None
     """The id of the principal who wrote it."""
+    erasure_sequence: int | None = None
+    """The number of the entry in `_erasures` that records the erasure of its value."""
     receipt: str | None = field(default=None, repr=False)
     """The proof in JSON, which anybody with the public key can check. None if the entry was not verified.
 
-    After a proved read it is the page of the proof of state that has this entry.
+    After a proved read it is the page of the proof of state that has this entry, unless a late transaction adds it.
     """
 
     @property
@@ -45,10 +89,17 @@ class Entry:
         return self.receipt is not None
 
     @property
+    def state(self) -> Literal["present", "deleted", "erased", "withheld"]:
+        """Why it has a value or none. "withheld" means that there is neither the value nor a record of its erasure."""
+        if self.deleted or self.value is not None:
+            return "deleted" if self.deleted else "present"
+        return "withheld" if self.erasure_sequence is None else "erased"
+
+    @property
     def text(self) -> str:
         """The value, decoded from UTF-8."""
         if self.value is None:
-            raise ValueError("the entry has no value: it is a deletion, or its value was erased or withheld")
+            raise ValueError(f"the entry has no value: it is {self.state}")
         return self.value.decode()
 
     def json(self) -> Any:
@@ -57,8 +108,22 @@ class Entry:
 
 
 @dataclass(frozen=True, kw_only=True)
+class Place:
+    """Where the ledger has one verified put or delete."""
+
+    table: str
+    key: bytes
+    ledger_id: str
+    sequence: int
+    height: int
+    timestamp: datetime
+    existing: bool
+    """Whether a write-once key had this value already. Then this is the place of the earlier entry."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class Commit:
-    """Where a write is in the ledger, as the server reports it. This is not verified."""
+    """Where a write is in the ledger. Unless the write was verified, this is the server's word."""
 
     ledger_id: str
     sequence: int
@@ -70,6 +135,45 @@ class Commit:
     """Whether the same write was in the ledger already, so that nothing was added."""
     transaction_id: str | None
     """For `Client.bundle`. Transactions have one, and so do batches that span several shards."""
+    places: tuple[Place, ...] = ()
+    """After a verified write, the place of each key, in the order in which they were sent."""
+
+    @property
+    def verified(self) -> bool:
+        """Whether all fields come from a checked proof."""
+        return bool(self.places)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Erasure:
+    """What the server reports of an erasure. This is not verified."""
+
+    sequence: int
+    """The number of the entry in `_erasures` that records it."""
+    pending: bool
+    """Whether a member of the cluster or the continuous backup may still have the value. Erase again to ask again."""
+    copies: tuple[str, ...]
+    """The known backups, and the files that a repair has set aside, which may still have the value."""
+
+
+@dataclass(frozen=True)
+class Gap:
+    """In how many entries a field was missing or null, and in how many it had another type or form."""
+
+    field: str
+    missing: int
+    unreadable: int
+
+
+@dataclass(frozen=True)
+class Group:
+    """One row of `Client.groups`."""
+
+    count: int
+    values: Mapping[str, Any]
+    """By names such as `date:month` and `sum(total)`. A number is an `int` or an exact `Decimal`."""
+    gaps: tuple[Gap, ...]
+    """What the whole search could not read, so that its sums lack it."""
 
 
 @dataclass(frozen=True)
@@ -122,7 +226,7 @@ def to_time(micros: int) -> datetime: ...
 @overload
 def to_time(micros: None) -> None: ...
 def to_time(micros: int | None) -> datetime | None:
-    return None if micros is None else datetime(1970, 1, 1, tzinfo=timezone.utc) + timedelta(microseconds=micros)
+    return None if micros is None else EPOCH + timedelta(microseconds=micros)
 
 
 def operation_fields(operation: Put | Delete) -> dict[str, object]:
@@ -152,6 +256,7 @@ def read_entry(fields: Fields, table: str, key: bytes, *, in_transaction: bool =
         timestamp=to_time(fields.optional("timestamp", int)),
         expires_at=to_time(fields.optional("expires_at", int) or None),
         author=fields.optional("author", str) or None,
+        erasure_sequence=fields.optional("erasure_sequence", int),
     )
 
 
@@ -174,6 +279,22 @@ def read_commit(fields: Fields) -> Commit:
         existing=bool(fields.optional("existing", bool)),
         transaction_id=fields.optional("tx_id", str),
     )
+
+
+def read_erasure(fields: Fields) -> Erasure:
+    return Erasure(
+        sequence=fields.required("sequence_number", int),
+        pending=fields.optional("erased_everywhere", bool) is False or bool(fields.optional("backup_pending", bool)),
+        copies=(*fields.required("backups", list), *fields.required("quarantined_copies", list)),
+    )
+
+
+def read_groups(page: Fields) -> list[Group]:
+    gaps = tuple(
+        Gap(gap.required("field", str), gap.required("missing", int), gap.required("unreadable", int))
+        for gap in (page.objects("gaps") if "gaps" in page else ())
+    )
+    return [Group(each.required("count", int), each.required("values", dict), gaps) for each in page.objects("groups")]
 
 
 def read_table(fields: Fields) -> Table:

@@ -19,10 +19,15 @@ Keys = Signer | Iterable[Signer]
 """Verifier keys as a text or as the `Path` of a file, or several of these, of which each is one signer."""
 
 
-@functools.lru_cache(maxsize=256)  # Many receipts have the same checkpoint.
+# Many answers have the same checkpoint. A failure is not kept, so only a signer can put something here.
+@functools.lru_cache(maxsize=1024)
+def _check_signature(public_key: bytes, message: bytes, signature: bytes) -> None:
+    Ed25519PublicKey.from_public_bytes(public_key).verify(signature, message)
+
+
 def signature_holds(public_key: bytes, message: bytes, signature: bytes) -> bool:
     try:
-        Ed25519PublicKey.from_public_bytes(public_key).verify(signature, message)
+        _check_signature(public_key, message, signature)
     except InvalidSignature:
         return False
     return True
@@ -66,7 +71,8 @@ def proving(what: str, evidence: str) -> Iterator[None]:
         raise UnprovedError(f"{what} is not valid: {verifier.printable(refused)}", evidence) from refused
 
 
-def to_entry(entry: verifier.Entry, header: verifier.Header, sequence: int, value: bytes | None, proof: str) -> Entry:
+def to_entry(placed: verifier.Placed, value: bytes | None, proof: str) -> Entry:
+    header, sequence, entry = placed
     return Entry(
         table=entry.table,
         key=entry.key,
@@ -80,13 +86,6 @@ def to_entry(entry: verifier.Entry, header: verifier.Header, sequence: int, valu
         author=entry.author or None,
         receipt=proof,
     )
-
-
-def proved_entry(receipt: str, keyring: verifier.Keyring) -> Entry:
-    with proving("the receipt", receipt):
-        fields = verifier.parse_json(receipt)
-        entry, header, value, _ = verifier.verify_receipt(receipt, keyring.of(fields.get("checkpoint")))
-    return to_entry(entry, header, fields["sequence"], value, receipt)
 
 
 def read_policy(witnesses: str | os.PathLike[str]) -> verifier.Policy:
@@ -114,8 +113,8 @@ def verify_receipt(
     """
     policy = None if witnesses is None else read_policy(witnesses)
     text = verifier.saved_json(receipt if isinstance(receipt, str) else verifier.saved_text(receipt))
-    entry = proved_entry(text, keyring_of(read_signers(keys), threshold))
+    keyring = keyring_of(read_signers(keys), threshold)
     with proving("the receipt", text):
-        checkpoint = verifier.Checkpoint(verifier.parse_json(text)["checkpoint"])
-        verifier.endorsements(checkpoint, policy, None if stamp_ca is None else os.fspath(stamp_ca))
-    return entry
+        proved = verifier.Receipt(text, keyring)
+        verifier.endorsements(proved.checkpoint, policy, None if stamp_ca is None else os.fspath(stamp_ca))
+    return to_entry(proved.placed, proved.value, text)

@@ -3,17 +3,20 @@
 import heapq
 import threading
 import time
-from collections.abc import Iterator, Sequence
-from datetime import datetime
+from collections.abc import Iterator
 
 from . import _verifier as verifier
+from ._ledger import Ledger, blocks_of
 from ._listing import Range
-from ._model import Commit, Entry, to_time
+from ._model import Entry, to_time
+from ._moment import Asked, Moment
 from ._proofs import proving
+from ._prover import Prover, without_value
 from ._trust import Trust
-from ._wire import escaped
+from ._verifier import Revision, StateAnswer, StatePage
+from ._wire import Request, escaped
+from .errors import UnprovedError
 
-Moment = int | Sequence[int] | datetime | None
 PAGE_SIZE_MAX = 1000
 
 
@@ -23,82 +26,119 @@ class ProvedReads:
     def __init__(self, trust: Trust) -> None:
         self._trust = trust
         self._lock = threading.Lock()
-        self._written: dict[str, int] = {}  # The blocks of each ledger after the client's newest write.
         self._transactions: set[str] = set()  # Their blocks in other shards are not known yet.
 
-    def wrote(self, commit: Commit) -> None:
+    def wrote(self, transaction_id: str) -> None:
         with self._lock:
-            self._written[commit.ledger_id] = max(self._written.get(commit.ledger_id, 0), commit.height + 1)
-            if commit.transaction_id:
-                self._transactions.add(commit.transaction_id)
+            self._transactions.add(transaction_id)
 
-    def _blocks_seen(self, ledgers: list[str]) -> list[int]:
+    def _locate_transactions(self) -> None:
         with self._lock:
             transactions = list(self._transactions)
         for transaction in transactions:
             if len(self._trust.ledgers()) > 1:
-                self._trust.bundle(transaction)  # Now the remembered checkpoints have all its parts.
+                Prover(self._trust).bundle(transaction)  # Now the remembered checkpoints have all its parts.
             with self._lock:
                 self._transactions.discard(transaction)
-        return [max(self._written.get(ledger, 0), self._trust.remembered_blocks(ledger)) for ledger in ledgers]
 
-    def get(self, table: str, key: bytes, at: Moment) -> Entry | None:
-        found = list(self._read(_question(table, "key", key, None, at), f"key/{escaped(key)}", {}))
+    def get(self, prover: Prover, table: str, key: bytes, asked: Asked) -> Entry | None:
+        found = list(self._read(prover, _question(table, "key", key), asked, f"key/{escaped(key)}", {}))
+        if found and found[0].state == "withheld":
+            raise without_value(found[0])
         return found[0] if found else None
 
-    def history(self, table: str, key: bytes, page_size: int | None) -> Iterator[Entry]:
-        return self._read(_question(table, "history", key, None, None), f"history/{escaped(key)}", _limit(page_size))
+    def history(self, prover: Prover, table: str, key: bytes, asked: Asked, page_size: int | None) -> Iterator[Entry]:
+        return self._read(prover, _question(table, "history", key), asked, f"history/{escaped(key)}", _limit(page_size))
 
-    def scan(self, wanted: Range, at: Moment, page_size: int | None) -> Iterator[Entry]:
+    def scan(self, prover: Prover, wanted: Range, asked: Asked, page_size: int | None) -> Iterator[Entry]:
         if wanted.prefix is None:
-            question = _question(wanted.table, "range", wanted.start or b"", wanted.stop, at)
+            question = _question(wanted.table, "range", wanted.start or b"", wanted.stop)
         elif wanted.start is None and wanted.stop is None:
-            question = _question(wanted.table, "prefix", wanted.prefix, None, at)
+            question = _question(wanted.table, "prefix", wanted.prefix)
         else:
             raise ValueError("pass prefix, or start and stop, not both")
-        return self._read(question, "scan", wanted.parameters() | _limit(page_size))
+        return self._read(prover, question, asked, "scan", wanted.parameters() | _limit(page_size))
 
-    def _read(self, question: verifier.Question, route: str, query: dict[str, object]) -> Iterator[Entry]:
+    def _read(
+        self, prover: Prover, question: verifier.Question, asked: Asked, route: str, query: dict[str, object]
+    ) -> Iterator[Entry]:
         trust, now = self._trust, time.time_ns() // 1000
-        ledgers = [trust.ledger_of(question.table, question.key)] if question.of_one_key else trust.ledgers()
-        if not question.at:
-            question.at_least = self._blocks_seen(ledgers)
-        elif len(question.at) != len(ledgers):
-            raise ValueError(
-                f"at needs one height for each ledger that answers: {len(ledgers)}, not {len(question.at)}"
-            )
-        answer = verifier.StateAnswer(question, trust.keyring())
-        # The server is not told at_least. That would allow it to leave out the newer writes of other clients.
+        ledgers = [trust.holder(question.table, question.key)] if question.of_one_key else trust.ledgers()
+        if not asked.heights:
+            self._locate_transactions()
+        moment = Moment(prover, question.table, asked, ledgers, cut=True)
+        if moment.heights:
+            question.at = [moment.heights[ledger.id] + 1 for ledger in ledgers]
+        else:  # The server is not told at_least. That would allow it to leave out the newer writes of other clients.
+            question.at_least = [blocks_of(ledger.floor()) for ledger in ledgers]
+        late = dict(_late(prover, each) for each in moment.late if question.covers(each.entry))
+        answer = StateAnswer(question, trust.keyring())
         query = {"table": question.table, "encoding": "base64", **query}
 
-        def revisions(ledger: str, at: int | None) -> Iterator[tuple[bytes, Entry]]:
-            cursor = None
+        def entries(index: int, ledger: Ledger) -> Iterator[tuple[Revision, Ledger, str]]:
+            waiting = sorted((each for each in late if late[each][0] is ledger), key=verifier.position_of)
+            at, cursor = question.at[index] if question.at else None, None
             while True:
-                page = trust.state_page(ledger, f"state/{route}", {**query, "at": at, "cursor": cursor}, answer)
-                for revision in page.revisions:
-                    if question.kind == "history" or revision.exists_at(now):
-                        yield revision.position, _to_entry(revision, ledger, page.text)
+                request = Request(f"state/{route}", {**query, "at": at, "cursor": cursor, "ledger": ledger.id})
+                page = _page(prover, ledger, request, answer, 0 if at else question.at_least[index])
+                due = [each for each in waiting if page.next is None or each.position < page.next]
+                del waiting[: len(due)]
+                for revision in verifier.with_late(page.revisions, due, question):
+                    yield revision, *late.get(revision, (ledger, page.text))
                 if page.next is None:
                     return
                 at, cursor = page.at, page.next
 
-        shards = [revisions(ledger, question.at[i] if question.at else None) for i, ledger in enumerate(ledgers)]
-        for _, entry in heapq.merge(*shards, key=lambda found: found[0]):
-            yield entry
+        shards = [entries(*each) for each in enumerate(ledgers)]
+        for revision, ledger, proof in heapq.merge(*shards, key=lambda found: found[0].position):
+            if question.kind == "history" or revision.exists_at(now):
+                yield prover.explained(_to_entry(revision, ledger.id, proof), revision.entry)
         with proving("the proof of state", "\n".join(page.text for page in answer.last.values())):
             answer.finish()
+
+
+def _late(prover: Prover, late: verifier.Placed) -> tuple[Revision, tuple[Ledger, str]]:
+    """The revision of a late entry, with its ledger and its proof."""
+    receipt = prover.receipt(late.entry.table, late.entry.key, late.sequence)
+    if receipt is None:
+        raise UnprovedError(f"the server has no receipt for entry {late.sequence} of a transaction")
+    with proving("the moment", receipt.text):
+        return verifier.late_revision(late, receipt), (prover.trust.ledger(late.header.ledger_id), receipt.text)
+
+
+def _page(prover: Prover, ledger: Ledger, request: Request, answer: StateAnswer, floor: int) -> StatePage:
+    """Fetches the next page of a ledger, and adds it to the answer."""
+    trust = prover.trust
+
+    def fetch(cosigned: bool) -> StatePage:
+        signed = Request(request.route, {**request.query, "cosigned": cosigned})
+        page = trust.transport.send(signed, lambda body: StatePage(body.decode()))
+        ledger.check_signed(page.checkpoint, page.text)
+        return page
+
+    page = trust.cosigned_if_needed(fetch)
+    if page.checkpoint.tree_size < floor:
+        ledger.newest()  # This makes a replica that lags catch up, and names a server that has lost blocks.
+        page = trust.cosigned_if_needed(fetch)
+    with proving("the proof of state", page.text):
+        answer.add(page)
+        verifier.require(
+            (page.shard, page.shards) == (ledger.shard, len(trust.ledgers())),
+            f"ledger {ledger.id} answers as shard {page.shard} of {page.shards}, which the layout does not say",
+        )
+    # The question says how new the state must be, so an older checkpoint of the same history will do here.
+    prover.accept(ledger, page.checkpoint)
+    prover.verdict.heights[ledger.id] = page.at - 1
+    return page
 
 
 def unprovable(what: str, instead: str) -> ValueError:
     return ValueError(f"the client has proved=True, and no proof of state covers {what}: {instead}")
 
 
-def _question(table: str, kind: str, key: bytes, end: bytes | None, at: Moment) -> verifier.Question:
-    if isinstance(at, datetime):
-        raise unprovable("a time", "pass the height of a block as at")
-    heights = [] if at is None else [at] if isinstance(at, int) else at
+def _question(table: str, kind: str, key: bytes, end: bytes | None = None) -> verifier.Question:
     try:
-        return verifier.Question(table, kind, key, end, [height + 1 for height in heights])
+        return verifier.Question(table, kind, key, end)
     except verifier.Refused as refused:
         raise ValueError(str(refused)) from None
 
@@ -107,7 +147,7 @@ def _limit(page_size: int | None) -> dict[str, object]:
     return {"limit": PAGE_SIZE_MAX if page_size is None else min(page_size, PAGE_SIZE_MAX)}
 
 
-def _to_entry(revision: verifier.Revision, ledger: str, page: str) -> Entry:
+def _to_entry(revision: Revision, ledger: str, proof: str) -> Entry:
     entry = revision.entry
     return Entry(
         table=entry.table,
@@ -119,5 +159,5 @@ def _to_entry(revision: verifier.Revision, ledger: str, page: str) -> Entry:
         height=revision.height,
         expires_at=to_time(entry.expires_at or None),
         author=entry.author or None,
-        receipt=page,
+        receipt=proof,
     )

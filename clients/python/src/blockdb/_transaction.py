@@ -1,5 +1,6 @@
 """Reads and writes that take effect together or not at all."""
 
+import secrets
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from datetime import timedelta
@@ -9,14 +10,17 @@ from typing import TypeVar
 
 from ._listing import Range, paged
 from ._model import DEFAULT, Commit, Data, Delete, Entry, Put, operation_fields, read_commit, read_found, to_bytes
-from ._state import ProvedReads, unprovable
+from ._prover import Prover, as_answer, exists, in_order
+from ._reads import erased_in
+from ._state import unprovable
 from ._transport import Backoff, Transport
 from ._trust import Trust
-from ._wire import Fields, Repeat, Request, escaped, refusal
+from ._wire import Fields, Repeat, Request, escaped, refusal, unless_absent
+from ._writer import Writer
 from .errors import (
     ConflictError,
+    ErasedError,
     Error,
-    NotFoundError,
     OutcomeUnknownError,
     RefusedError,
     UnprovedError,
@@ -33,13 +37,31 @@ class Transaction:
     `proved=True`, the transaction can only write.
     """
 
-    def __init__(self, transport: Transport, trust: Trust | None, proved: ProvedReads | None, read_only: bool) -> None:
+    def __init__(
+        self,
+        transport: Transport,
+        trust: Trust | None,
+        writer: Writer,
+        *,
+        only_writes: bool,
+        read_only: bool,
+        prover: Prover | None,
+    ) -> None:
         self._transport = transport
         self._trust = trust
-        self._proved = proved
-        begin = Request("tx", body={"read_only": read_only})
+        self._writer = writer
+        self._only_writes = only_writes
+        self._verdict = prover.verdict if prover else None
+        self._check = writer.check(prover) if prover and not read_only else None
+        nonce = secrets.token_hex(8) if self._check else None  # It tells this transaction from an equal, older one.
+        begin = Request("tx", body={"read_only": read_only, "nonce": nonce})
         self.id = transport.call(begin, lambda begun: begun.required("tx_id", str))
         """After the commit, `Client.bundle` proves the transaction with this id."""
+        if nonce and not self.id.endswith(nonce):
+            raise UnprovedError(f"the id of the new transaction must end with {nonce}, but is {self.id!r:.200}")
+        self.result: Commit | None = None
+        """What `commit` has returned, also at the end of a `with` block."""
+        self._in_doubt = False
         self._route = f"tx/{escaped(self.id)}"
         self._open = True
         self._written: set[tuple[str, bytes, bytes | None]] = set()
@@ -66,44 +88,67 @@ class Transaction:
         self._check_may_read()
         raw = to_bytes(key)
         body = {"table": table, "key": raw, "encoding": "base64", "for_update": for_update}
+        read = partial(read_found, table=table, key=raw, in_transaction=True)
+        prover = self._prover()
         try:
-            entry = self._call("get", body, Repeat.READ, partial(read_found, table=table, key=raw, in_transaction=True))
-        except NotFoundError:
-            if self._trust:
-                self._trust.check_current(table, raw)
-            return None
-        return self._checked(entry)
+            shown = unless_absent(lambda: self._call("get", body, Repeat.READ, read))
+        except ErasedError:
+            if prover is None:
+                raise
+            shown = erased_in(self._listing(Range(table, start=raw, stop=raw + b"\0")), raw)
+        if prover is None:
+            return shown
+        if shown is None:
+            prover.check_silent([prover.trust.holder(table, raw)])
+        prover.verdict.unproved.add("newest" if shown else "absent")
+        return None if shown is None else as_answer(self._checked(prover, shown))
 
     def scan(
         self, *, table: str = DEFAULT, prefix: Data | None = None, start: Data | None = None, stop: Data | None = None
     ) -> Iterator[Entry]:
         """Like `Client.scan`, with the transaction's own writes. The commit depends on the pages that were fetched."""
         self._check_may_read()
-        wanted = Range.of(table, prefix, start, stop)
+        shown, prover = self._listing(Range.of(table, prefix, start, stop)), self._prover()
+
+        def proved(prover: Prover) -> Iterator[Entry]:
+            prover.verdict.unproved |= {"newest", "complete"}
+            yield from filter(exists, in_order(self._checked(prover, entry) for entry in shown))
+            prover.check_silent(prover.trust.holders(table))
+
+        return proved(prover) if prover else shown
+
+    def _listing(self, wanted: Range) -> Iterator[Entry]:
         body, read = wanted.parameters(), partial(wanted.read_page, in_transaction=True)
-        shown = paged(lambda cursor: self._call("scan", {**body, "cursor": cursor}, Repeat.READ, read))
-        return map(self._checked, shown)
+        return paged(lambda cursor: self._call("scan", {**body, "cursor": cursor}, Repeat.READ, read))
+
+    def _prover(self) -> Prover | None:
+        return Prover(self._trust, self._verdict) if self._trust else None
 
     def _check_may_read(self) -> None:
-        if self._proved:
+        if self._only_writes:
             raise unprovable("the reads of a transaction", "read with the client, and write a batch with if_sequence")
 
-    def _checked(self, entry: Entry) -> Entry:
-        if self._trust and entry.sequence is not None:
-            return self._trust.confirm(entry)
-        if self._trust and (entry.table, entry.key, entry.value) not in self._written:
-            raise UnprovedError(f"the server has shown a write of {entry.key[:100]!r} that the transaction never made")
-        return entry
+    def _checked(self, prover: Prover, shown: Entry) -> Entry:
+        if shown.sequence is not None:
+            return prover.confirm(shown)
+        if (shown.table, shown.key, shown.value) not in self._written:
+            raise UnprovedError(f"the server has shown a write of {shown.key[:100]!r} that the transaction never made")
+        return shown
 
     def put(self, key: Data, value: Data, *, table: str = DEFAULT, ttl: timedelta | None = None) -> None:
         """Puts a key at the commit."""
-        # A write is not repeated, because its first attempt could arrive after a later write of the same key.
-        self._call("put", operation_fields(Put(key, value, table=table, ttl=ttl)), Repeat.UNSAFE_WRITE, bool)
+        self._write("put", Put(key, value, table=table, ttl=ttl))
         self._written.add((table, to_bytes(key), to_bytes(value)))
 
     def delete(self, key: Data, *, table: str = DEFAULT) -> None:
         """Deletes a key of a versioned table at the commit."""
-        self._call("delete", operation_fields(Delete(key, table=table)), Repeat.UNSAFE_WRITE, bool)
+        self._write("delete", Delete(key, table=table))
+
+    def _write(self, action: str, write: Put | Delete) -> None:
+        # A write is not repeated, because its first attempt could arrive after a later write of the same key.
+        self._call(action, operation_fields(write), Repeat.UNSAFE_WRITE, bool)
+        if self._check:
+            self._check.sent(write)
 
     def _call(self, action: str, body: dict[str, object], repeat: Repeat, read: Callable[[Fields], T]) -> T:
         self._check_open()
@@ -125,20 +170,22 @@ class Transaction:
         """
         self._check_open()
         try:
-            commit = self._commit()
+            claimed = self._commit()
+            commit = self._check.transaction(self.id) if self._check else claimed
         except ConflictError as conflict:
             self._setback = conflict
             raise
-        self._open = False
-        if commit and self._proved:
-            self._proved.wrote(commit)
-        if commit and self._trust:
-            self._trust.check_related(commit.ledger_id)
+        except OutcomeUnknownError:
+            self._in_doubt = True
+            raise
+        self._open, self.result = False, commit
+        if commit and not self._check:
+            self._writer.done(commit)
         return commit
 
     def _commit(self) -> Commit | None:
         try:
-            request = Request(f"{self._route}/commit", body={}, repeat=Repeat.SAFE_WRITE)
+            request = Request(f"{self._route}/commit", body={}, repeat=Repeat.SAFE_WRITE, in_doubt=self._in_doubt)
             return self._transport.call(request, _read_committed)
         except OutcomeUnknownError:
             try:
@@ -185,12 +232,10 @@ def _read_committed(fields: Fields) -> Commit | None:
     return commit
 
 
-def transact(
-    transport: Transport, trust: Trust | None, proved: ProvedReads | None, work: Callable[[Transaction], T]
-) -> T:
+def transact(transport: Transport, begin: Callable[[], Transaction], work: Callable[[Transaction], T]) -> T:
     backoff = Backoff(transport.retry_for, transport.closed)
     while True:
-        transaction = Transaction(transport, trust, proved, read_only=False)
+        transaction = begin()
         try:
             with transaction:
                 return work(transaction)

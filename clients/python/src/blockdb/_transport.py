@@ -79,21 +79,21 @@ class Transport:
     def send(self, request: Request, read: Callable[[bytes], T], *, once: bool = False) -> T:
         self.check_open()
         backoff = Backoff(0 if once else self.retry_for, self.closed)
-        in_doubt = renewed = False
+        in_doubt, renewed = request.in_doubt, False
         while True:
             server, authorization = self.server, self._authorization()
             try:
                 return self._attempt(server, request, authorization, read)
             except Error as error:
                 status = error.status if isinstance(error, RefusedError) else None
-                if status == 401 and not renewed and authorization != self._authorization():
-                    renewed = True
-                    continue
-                if isinstance(error, UnreachableError) or status in (500, 502, 503, 504):
-                    self.avoid(server)
                 arrived, useful = _judge(error, request)
                 in_doubt = arrived or (in_doubt and not _settles(error, request))
                 safe = not arrived or request.repeat is not Repeat.UNSAFE_WRITE
+                if status == 401 and safe and not renewed and authorization != self._authorization():
+                    renewed = True
+                    continue
+                if isinstance(error, UnreachableError) or status == 503 or (arrived and (status or 0) >= 500):
+                    self.avoid(server)
                 if safe and useful and backoff.pause(error):
                     continue
                 if in_doubt and request.repeat is not Repeat.READ:
@@ -196,18 +196,14 @@ def _judge(error: Error, request: Request) -> tuple[bool, bool]:
     if not isinstance(error, RefusedError):
         return not isinstance(error, ConnectError), not isinstance(error, TlsError)
     writes = request.repeat is not Repeat.READ
-    if error.status == 503:  # BlockDB answers this only if nothing was written. A proxy may not know.
-        return error.code is None, True
-    if error.status in (502, 504) or (error.status == 500 and writes):
-        return True, not writes or error.retry_safe
-    return False, is_passing(error)
+    if error.status in (500, 502, 504):
+        return True, error.retry_safe if writes else error.status != 500
+    return error.foreign, is_passing(error)  # With any other status BlockDB has written nothing. A proxy cannot know.
 
 
 def _settles(error: Error, request: Request) -> bool:
-    """Whether the ledger or the request itself caused a refusal, so that no earlier attempt has written either."""
-    if not isinstance(error, RefusedError) or error.code is None:
+    """Whether the ledger has caused a refusal, so that no earlier attempt has written either."""
+    if not isinstance(error, RefusedError) or error.status not in (409, 410, 412) or is_passing(error):
         return False
-    if error.status >= 500 or error.status in (401, 403) or is_passing(error):
-        return False
-    # Without an id, these two refusals may be the effect of the earlier attempt.
-    return request.request_id is not None or not (error.status == 404 or isinstance(error, DuplicateKeyError))
+    # Without an id, this refusal may be the effect of the earlier attempt.
+    return request.request_id is not None or not isinstance(error, DuplicateKeyError)

@@ -9,6 +9,7 @@ from http.client import HTTPResponse
 from ._connection import Connection
 from ._listing import Range
 from ._model import Entry
+from ._prover import Prover
 from ._transport import LOST, Backoff, Transport
 from ._trust import Trust
 from ._wire import ANSWER_LENGTH_MAX, MALFORMED, Fields, Request, body_of, failure, is_passing, refusal
@@ -104,7 +105,7 @@ class Watch:
         except MALFORMED as error:
             raise MalformedAnswerError(f"the watch got a wrong event: {error}") from error
         if self._trust:
-            entry = self._trust.confirm(entry)
+            entry = Prover(self._trust).confirm(entry)
         if sequence < self._next_sequences.get(entry.ledger_id, self._start):
             return None  # A server that resumes too early repeats some entries.
         self._next_sequences[entry.ledger_id] = sequence + 1

@@ -5,8 +5,9 @@ import enum
 import json
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from decimal import Decimal
 from email.utils import mktime_tz, parsedate_tz
 from http.client import HTTPResponse
 from typing import Any, TypeVar
@@ -20,7 +21,7 @@ T = TypeVar("T")
 JSON = "application/json"
 ANSWER_LENGTH_MAX = 64 << 20
 # What a parser raises when an answer does not follow the protocol.
-MALFORMED = (ValueError, OverflowError, RecursionError, Refused)
+MALFORMED = (ValueError, ArithmeticError, RecursionError, Refused)
 
 
 class Repeat(enum.Enum):
@@ -44,6 +45,8 @@ class Request:
     last_event_id: str | None = None
     whole_body: bool = False
     """Also sends the fields that are False."""
+    in_doubt: bool = False
+    """Whether an earlier call has sent this write, and its outcome is unknown."""
 
     @property
     def method(self) -> str:
@@ -90,7 +93,7 @@ class Fields:
 
     @staticmethod
     def of_success(body: bytes) -> "Fields":
-        fields = Fields(json.loads(body))
+        fields = Fields(json.loads(body, parse_float=Decimal))
         if not fields.optional("success", bool):
             raise ValueError("it does not report a success")
         return fields
@@ -144,6 +147,7 @@ _BY_REASON: dict[str | None, type[errors.RefusedError]] = {
     "TRANSACTION_ENDED": errors.ConflictError,
     "aborted": errors.ConflictError,
     "NO_SUCH_LEDGER": errors.RefusedError,  # The server has not looked for the key.
+    "NO_SUCH_PATH": errors.RefusedError,
 }
 
 
@@ -151,11 +155,10 @@ def refusal(status: int, problem: Fields) -> errors.RefusedError:
     """The exception for a problem that a BlockDB server has sent."""
     code = problem.required("error", str)
     reason = problem.optional("reason", str) or problem.optional("state", str)
-    if reason == "NO_SUCH_PATH":
-        raise ValueError("the address has a wrong path")
     kind = _BY_REASON.get(reason) or _BY_CODE.get(code, errors.RefusedError)
     error = kind(printable(f"{code} ({status}): {problem.required('message', str)}"))
-    error.status, error.code, error.reason = status, code, reason
+    # An unknown route usually means a wrong path in the server's address, and never that a key is absent.
+    error.status, error.code, error.reason = status, None if reason == "NO_SUCH_PATH" else code, reason
     first = problem.optional("operation", int)
     error.operations = tuple(problem.optional("operations", list) or ([] if first is None else [first]))
     error.current_sequence = problem.optional("current_sequence", int)
@@ -164,16 +167,20 @@ def refusal(status: int, problem: Fields) -> errors.RefusedError:
 
 
 def failure(response: HTTPResponse, body: bytes, server: str) -> errors.Error:
-    """The exception for an answer that is no success. It has no code if another program has answered."""
+    """The exception for an answer that is no success. Only a problem of exactly BlockDB's form is BlockDB's."""
     status = response.status
     foreign = f"{server} does not answer as BlockDB (status {status}): {body[:200]!r}"
     if status < 400:
         return errors.MalformedAnswerError(foreign + (". Redirects are not followed" if status >= 300 else ""))
     try:
-        error = refusal(status, Fields(json.loads(body) if is_json(response) else None))
+        problem = Fields(json.loads(body) if is_json(response) else None)
+        form = problem.required("success", bool), problem.required("type", str), problem.required("status", int)
+        if form != (False, "urn:blockdb:problem:" + problem.required("error", str), status):
+            raise ValueError("it is the problem of another program")
+        error = refusal(status, problem)
     except MALFORMED:
         error = errors.RefusedError(foreign)
-        error.status = status
+        error.status, error.foreign = status, True
     wait = response.headers.get("Retry-After", "").strip()
     if re.fullmatch("[0-9]{1,10}", wait):
         error.retry_after = float(wait)
@@ -184,4 +191,20 @@ def failure(response: HTTPResponse, body: bytes, server: str) -> errors.Error:
 
 def is_passing(error: errors.RefusedError) -> bool:
     """Whether the server, or a proxy before it, cannot answer now but may soon."""
-    return error.status in (408, 429, 502, 503, 504) or error.reason == "TRANSACTION_BUSY"
+    passing = error.status in (408, 429, 502, 503, 504) or (error.foreign and error.status > 504)
+    return passing or error.reason == "TRANSACTION_BUSY"
+
+
+def unless_absent(read: Callable[[], T]) -> T | None:
+    """None if BlockDB says that the key does not exist. With a reason, its 404 is about something else."""
+    try:
+        return read()
+    except errors.NotFoundError as error:
+        if error.reason or error.status != 404:
+            raise
+        return None
+
+
+def lacks_route(error: errors.RefusedError) -> bool:
+    """Whether BlockDB itself says that it lacks a route, as an older release does."""
+    return not error.foreign and (error.reason == "NO_SUCH_PATH" or error.status == 405)

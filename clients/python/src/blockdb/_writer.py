@@ -6,8 +6,12 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from ._model import DEFAULT, Commit, Delete, Put, Table, operation_fields, read_commit, read_table, to_bytes
+from ._prover import Prover
+from ._state import ProvedReads
 from ._transport import Transport
+from ._trust import Trust
 from ._wire import Repeat, Request, about_key
+from ._written import WriteCheck, check_can_prove
 from .errors import (
     DuplicateKeyError,
     ErasedError,
@@ -23,9 +27,12 @@ from .errors import (
 class Writer:
     """Puts to write-once tables are safe by themselves. Other writes get a request id, which costs a ledger entry."""
 
-    def __init__(self, transport: Transport, ledger: str | None) -> None:
+    def __init__(self, transport: Transport, trust: Trust | None, proved: ProvedReads | None) -> None:
         self._transport = transport
-        self._ledger = ledger  # A server of another database refuses a write that names it.
+        self._trust = trust
+        self._proved = proved
+        self._ledger = trust.given[0] if trust else None  # A server of another database refuses a write that names it.
+        self._can_prove = False
         self._policies = {DEFAULT: "write-once"}  # The policy of a table never changes.
         self._may_list = True
 
@@ -37,13 +44,40 @@ class Writer:
     def request(self, route: str, body: dict[str, object], request_id: str | None = None) -> Request:
         return Request(route, {"ledger": self._ledger}, body, Repeat.SAFE_WRITE, request_id=request_id)
 
-    def write(self, operations: Sequence[Put | Delete], request_id: str | None) -> Commit:
+    def check(self, prover: Prover) -> WriteCheck:
+        """Begins a verified write, once it is known that the server can prove one."""
+        if not self._can_prove:
+            check_can_prove(prover.trust)
+            self._can_prove = True
+        return WriteCheck(prover)
+
+    def done(self, commit: Commit) -> None:
+        """Makes later reads at least as new as a write that was not verified."""
+        if self._proved and commit.transaction_id:
+            self._proved.wrote(commit.transaction_id)
+        if self._trust:
+            self._trust.wrote(commit)
+
+    def write(self, operations: Sequence[Put | Delete], request_id: str | None, prover: Prover | None) -> Commit:
         if not operations:
             raise ValueError("the batch is empty")
         if request_id is not None and not re.fullmatch("[!-~]{1,128}", request_id):
             raise ValueError("a request id has 1 to 128 printable ASCII characters and no spaces")
         listed = [{"type": "put" if isinstance(op, Put) else "delete", **operation_fields(op)} for op in operations]
-        sent_id = request_id or (secrets.token_hex(16) if self._needs_id(operations) else None)
+        if prover is None:
+            sent_id = request_id or (secrets.token_hex(16) if self._needs_id(operations) else None)
+            commit = self._send(operations, listed, sent_id, request_id)
+            self.done(commit)
+            return commit
+        check = self.check(prover)
+        for operation in operations:
+            check.sent(operation)
+        sent_id = request_id or secrets.token_hex(16)  # It tells this write from an equal, older one.
+        return check.batch(sent_id, self._send(operations, listed, sent_id, request_id))
+
+    def _send(
+        self, operations: Sequence[Put | Delete], listed: object, sent_id: str | None, request_id: str | None
+    ) -> Commit:
         try:
             return self._transport.call(self.request("batch", {"operations": listed}, sent_id), read_commit)
         except OutcomeUnknownError as unknown:

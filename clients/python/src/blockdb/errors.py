@@ -1,6 +1,7 @@
 """The exceptions of the client."""
 
 from collections.abc import Sequence
+from typing import Literal
 
 from ._verifier import Checkpoint
 
@@ -13,6 +14,9 @@ class Error(Exception):
 
     retry_safe: bool = True
     """Whether you can make the same call again without the risk of writing twice."""
+
+    state: Literal["erased", "withheld"] | None = None
+    """Set if a verified get has proved an entry that has no value. Only "erased" is proved by the ledger."""
 
 
 class RefusedError(Error):
@@ -30,6 +34,9 @@ class RefusedError(Error):
     current_sequence: int | None = None
     """After a failed condition, the key's newest revision. It is None if the key is absent."""
 
+    foreign: bool = False
+    """Whether another program has answered, such as a proxy. To a write, that causes an `OutcomeUnknownError`."""
+
     retry_after: float = 0.0
     """How many seconds the server asks you to wait."""
 
@@ -43,7 +50,7 @@ class ForbiddenError(RefusedError):
 
 
 class NotFoundError(RefusedError):
-    """The key, the table or the transaction does not exist."""
+    """The key, the table or the transaction does not exist. With the reason `NO_SUCH_MOMENT`, the time or the block."""
 
 
 class DuplicateKeyError(RefusedError):
@@ -75,12 +82,15 @@ class MalformedAnswerError(Error):
 
 
 class OutcomeUnknownError(Error):
-    """The write may have been done. `__cause__` is the last failure."""
+    """The write may have been done, or a verified write is not proved. `__cause__` is the last failure."""
 
     retry_safe = False
 
     request_id: str | None = None
     """Repeat the write with this id. You get its commit if it was done, and otherwise it is done now."""
+
+    transaction_id: str | None = None
+    """The id of a verified transaction that is not proved."""
 
 
 class VerificationError(Error):

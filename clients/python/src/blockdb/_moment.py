@@ -1,0 +1,217 @@
+"""Turns the `at` of a read into a height for each ledger, and proves it (docs/LEDGER.md, section Moment)."""
+
+import json
+import time
+from dataclasses import dataclass
+from datetime import date, datetime, timedelta, timezone
+from functools import cached_property
+
+from . import _verifier as verifier
+from ._ledger import Ledger, blocks_of
+from ._model import At, Entry, to_time
+from ._proofs import proving
+from ._prover import Prover
+from ._verifier import Checkpoint, require
+from ._wire import Fields, Request, lacks_route, refusal
+from .errors import RefusedError, UnprovedError
+
+SHARD_SLACK = timedelta(seconds=2)  # With shards, the cut of a time may drop the blocks of this long.
+
+
+@dataclass(frozen=True)
+class Asked:
+    """The moment of a question. The present has neither heights nor a time."""
+
+    heights: tuple[int, ...] = ()
+    time: datetime | None = None
+
+    @staticmethod
+    def of(at: At | None) -> "Asked":
+        if isinstance(at, datetime):
+            return Asked(time=at.astimezone(timezone.utc))
+        if at is None or at == to_time(time.time_ns() // 1000).date():
+            return Asked()
+        if isinstance(at, date):
+            return Asked(time=datetime.combine(at, datetime.max.time(), timezone.utc))
+        if isinstance(at, str):
+            return Asked.of(_parsed(at))
+        heights = (at,) if isinstance(at, int) else tuple(at)
+        if not all(isinstance(height, int) and 0 <= height < verifier.NUMBER_MAX for height in heights):
+            raise ValueError(f"at must be a height, one height for each shard, a datetime or a date, not {at!r}")
+        return Asked(heights)
+
+    @property
+    def parameter(self) -> str | None:
+        """As the routes take it."""
+        return self.time.isoformat() if self.time else ".".join(map(str, self.heights)) or None
+
+
+def _parsed(text: str) -> At:
+    """A moment in the form in which the server takes it."""
+    if "-" not in text:
+        return [int(height) for height in text.split(".")]
+    return datetime.fromisoformat(text.replace("Z", "+00:00")) if "T" in text else date.fromisoformat(text)
+
+
+@dataclass(frozen=True)
+class _Shown:
+    """One ledger of a moment, not checked yet. The receipts stand for the headers of its block and the next one."""
+
+    height: int
+    checkpoint: Checkpoint
+    block: str | None
+    next: str | None
+
+    @staticmethod
+    def read(fields: Fields) -> "_Shown":
+        receipts = (fields.optional(name, dict) for name in ("block", "next"))
+        block, following = (None if each is None else json.dumps(each, default=float) for each in receipts)
+        return _Shown(fields.required("height", int), Checkpoint(fields.required("checkpoint", str)), block, following)
+
+    def check_time(self, asked: datetime, slack: timedelta, keyring: verifier.Keyring) -> None:
+        """Block times never go back, so a block and the next one enclose a time."""
+
+        def time_of(text: str, height: int) -> datetime:
+            receipt = verifier.Receipt(text, keyring)
+            require(receipt.checkpoint.note == self.checkpoint.note, "a block has another checkpoint than the moment")
+            require(receipt.header.height == height, f"it shows block {receipt.header.height} in place of {height}")
+            return to_time(receipt.header.timestamp)
+
+        if self.block:
+            in_time = time_of(self.block, self.height) <= asked
+            require(in_time or self.height == 0, f"block {self.height} is later than the time")
+        if self.next:
+            later = time_of(self.next, self.height + 1) + slack > asked
+            require(later, f"block {self.height + 1} is not later than the time")
+
+
+class Moment:
+    """The state that a read is about, shown to exist and compared with the question."""
+
+    def __init__(self, prover: Prover, table: str, asked: Asked, used: list[Ledger], *, cut: bool = False) -> None:
+        """`used` are the ledgers that hold the answer. With `cut`, also the present of several gets heights."""
+        self.heights: dict[str, int] = {}
+        """By ledger id, in the order of the shards. Empty for the present, as each proof shows it."""
+        self._prover = prover
+        self._table = table
+        self._asked = asked
+        self._used = used
+        self._all = prover.trust.ledgers()
+        self._late_ids: list[str] | None = []  # None if the server is too old to name them.
+        if len(asked.heights) == len(used) == 1:
+            self._check_exists(used, asked.heights)
+        elif asked.heights and len(asked.heights) != len(self._all):
+            raise ValueError(f"at needs one height for each shard: {len(self._all)}, not {len(asked.heights)}")
+        elif asked.parameter or (cut and len(used) > 1):
+            self._ask()
+        if len(used) > 1:
+            prover.verdict.unproved.add("transactions")
+        prover.verdict.heights.update({each.id: self.heights[each.id] for each in used if self.heights})
+
+    @property
+    def parameter(self) -> str | None:
+        """As the routes without proofs take it. A system table is in one ledger."""
+        heights = tuple(self.heights.values())
+        return Asked(heights[:1] if self._table.startswith("_") else heights).parameter
+
+    def includes(self, entry: Entry) -> bool:
+        """Whether an entry that has a receipt belongs to this state."""
+        if entry.ledger_id is None or entry.height is None or entry.timestamp is None:
+            return False
+        if entry.height <= self.heights.get(entry.ledger_id, entry.height):
+            return self._asked.time is None or entry.timestamp <= self._asked.time
+        return any((late.header.ledger_id, late.sequence) == (entry.ledger_id, entry.sequence) for late in self.late)
+
+    @cached_property
+    def late(self) -> list[verifier.Placed]:
+        """The writes of transactions that are committed within the cut, and that their shards finish after it."""
+        if self._late_ids is None:
+            raise UnprovedError("this server cannot name the transactions that end after a cut: upgrade the server")
+        entries = []
+        for transaction in dict.fromkeys(self._late_ids):
+            text, parts = self._prover.bundle(transaction)
+            with proving("the moment", text):
+                entries += verifier.late_entries(parts, self.heights)
+        return entries
+
+    def _check_exists(self, ledgers: list[Ledger], heights: tuple[int, ...]) -> None:
+        for ledger, height in zip(ledgers, heights, strict=True):
+            if blocks_of(ledger.remembered()) <= height:
+                newest = ledger.newest(height + 1)
+                if newest.tree_size <= height:
+                    message = f"there is no block {height}: ledger {ledger.id} has {newest.tree_size} blocks"
+                    raise refusal(404, Fields({"error": "NotFound", "reason": "NO_SUCH_MOMENT", "message": message}))
+                self._prover.rests_on(ledger, newest)
+            self.heights[ledger.id] = height
+
+    def _ask(self) -> None:
+        try:
+            self._prover.trust.caught_up(self._all, self._prove)
+        except RefusedError as error:
+            if error.reason == "NO_SUCH_MOMENT":  # A ledger that has lost blocks is worse than a wrong question.
+                self._prover.check_silent(self._used)
+            if not lacks_route(error):
+                raise
+            if self._asked.parameter:
+                self._ask_older_server()
+
+    def _ask_older_server(self) -> None:
+        """It proves no time, so a listing names the heights."""
+
+        def read(page: Fields) -> tuple[int, ...]:
+            sharded = len(self._all) > 1
+            named = Asked.of(page.required("cut", str) if sharded else page.required("height", int)).heights
+            require(len(named) == len(self._all), "it names no block of each ledger")
+            return named
+
+        heights = self._asked.heights
+        if self._asked.time:
+            query = {"table": self._table, "limit": 1, "keys_only": True, "at": self._asked.parameter}
+            heights = self._prover.trust.transport.call(Request("scan", query), read)
+            self._prover.verdict.unproved.add("time")
+        self._check_exists(self._all, heights)
+        self._late_ids = None if len(self._all) > 1 else []
+
+    def _prove(self, cosigned: bool) -> None:
+        def read(body: bytes) -> tuple[str, list[_Shown], list[str]]:
+            answer = Fields.of_success(body)
+            late = answer.required("late", list)
+            require(all(isinstance(each, str) and each.isascii() for each in late), "late is no list of ids")
+            return body.decode(), list(map(_Shown.read, answer.objects("ledgers"))), late
+
+        floors = [ledger.floor() for ledger in self._all]
+        request = Request("ledger/moment", {"table": self._table, "at": self._asked.parameter, "cosigned": cosigned})
+        text, shown, late = self._prover.trust.transport.send(request, read)
+        with proving("the moment", text):
+            require(len(shown) == len(self._all), f"it has {len(shown)} ledgers, and the database {len(self._all)}")
+            for ledger, one, floor in zip(self._all, shown, floors, strict=True):
+                ledger.check_signed(one.checkpoint, text)
+                ledger.check_not_older(one.checkpoint, floor)
+                self._compare(ledger, one, blocks_of(floor))
+        for ledger, one in zip(self._all, shown, strict=True):
+            self._prover.accept(ledger, one.checkpoint)
+            self.heights[ledger.id] = one.height
+        self._late_ids = late
+        if self._asked.time:
+            self._describe_time([shown[ledger.shard] for ledger in self._used])
+
+    def _compare(self, ledger: Ledger, shown: _Shown, floor: int) -> None:
+        asked, height = self._asked, shown.height
+        require(height < shown.checkpoint.tree_size, f"block {height} is not within the checkpoint")
+        if asked.time:
+            slack = SHARD_SLACK if len(self._all) > 1 else timedelta(0)
+            shown.check_time(asked.time, slack, self._prover.trust.keyring())
+        elif asked.heights:
+            wanted = asked.heights[ledger.shard]
+            require(height == wanted, f"it is about block {height}, not {wanted}")
+        else:
+            require(height + 1 >= floor, f"it is too old: it has {height + 1} blocks, and {floor} are needed")
+
+    def _describe_time(self, used: list[_Shown]) -> None:
+        unproved = self._prover.verdict.unproved
+        for shown in used:
+            if not (shown.block and shown.next):
+                is_last = shown.block and shown.height + 1 == shown.checkpoint.tree_size
+                unproved.add("later-block" if is_last else "time")
+        if len(self._all) > 1:
+            unproved.add("last-seconds")

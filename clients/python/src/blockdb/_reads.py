@@ -1,0 +1,126 @@
+"""Plain and verified reads. In a verified one, the server's answer only says which receipts to fetch."""
+
+from collections.abc import Callable, Iterable, Iterator
+from itertools import takewhile
+from typing import TypeVar
+
+from ._listing import Page, Range, paged, with_values
+from ._model import Entry, read_entry, read_found
+from ._moment import Asked, Moment
+from ._prover import Prover, as_answer, exists, in_order, unproved
+from ._transport import Transport
+from ._wire import Fields, Request, about_key, unless_absent
+from .errors import ErasedError, UnprovedError
+
+T = TypeVar("T")
+
+
+class PlainReads:
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+
+    def get(self, table: str, key: bytes, at: str | None) -> Entry | None:
+        request = about_key("get", table, key, at=at)
+        return unless_absent(lambda: self._transport.call(request, lambda found: read_found(found, table, key)))
+
+    def pages(
+        self, route: str, query: dict[str, object], at: str | None, read: Callable[[Fields], list[T]]
+    ) -> Iterator[T]:
+        def fetch(cursor: str | None) -> tuple[list[T], str | None]:
+            place = {"cursor": cursor} if cursor else {"at": at}  # A cursor contains its moment.
+            request = Request(route, {**query, **place})
+            return self._transport.call(request, lambda page: (read(page), page.optional("cursor", str)))
+
+        return paged(fetch)
+
+    def select(self, route: str, wanted: Range, at: str | None, query: dict[str, object]) -> Iterator[Entry]:
+        return self.pages(route, wanted.parameters() | query, at, lambda page: wanted.read_page(page)[0])
+
+    def history(self, table: str, key: bytes, page_size: int | None) -> Iterator[Entry]:
+        def read(page: Fields) -> Page:
+            revisions = [read_entry(each, table, key) for each in with_values(page, "revisions")]
+            return revisions, page.optional("cursor", str)
+
+        def fetch(cursor: str | None) -> Page:
+            request = about_key("history", table, key, cursor=cursor, limit=page_size)
+            if cursor:
+                return self._transport.call(request, read)
+            return unless_absent(lambda: self._transport.call(request, read)) or ([], None)
+
+        return paged(fetch)
+
+
+class VerifiedRead:
+    """One call. Each entry of its answer is built from a receipt, and compared with the question."""
+
+    def __init__(self, prover: Prover, table: str, asked: Asked) -> None:
+        self._prover = prover
+        self._plain = PlainReads(prover.trust.transport)
+        self._table = table
+        self._asked = asked
+
+    def get(self, key: bytes) -> Entry | None:
+        ledger = self._prover.trust.holder(self._table, key)
+        moment = Moment(self._prover, self._table, self._asked, [ledger])
+        entry = self._get_at(key, moment) if moment.heights else self._prover.entry(self._table, key)
+        self._prover.check_silent([ledger])
+        self._prover.verdict.unproved.add("newest" if entry else "absent")
+        return as_answer(entry)
+
+    def _get_at(self, key: bytes, moment: Moment) -> Entry | None:
+        try:
+            shown = self._plain.get(self._table, key, moment.parameter)
+        except ErasedError:
+            ledger = next(iter(moment.heights)) if len(moment.heights) == 1 else None
+            query: dict[str, object] = {"limit": 1, "ledger": ledger}
+            shown = erased_in(self._plain.select("scan", Range(self._table, key), moment.parameter, query), key)
+        return None if shown is None else self._within(moment, self._prover.confirm(shown))
+
+    def _within(self, moment: Moment, entry: Entry) -> Entry:
+        if entry.deleted or not moment.includes(entry):
+            what = f"entry {entry.sequence} of block {entry.height}"
+            raise unproved(f"{what} is no value of the state at {self._asked.parameter or 'present'}", entry)
+        return entry
+
+    def scan(self, wanted: Range, reverse: bool, page_size: int | None) -> Iterator[Entry]:
+        rows = self._rows("scan", wanted, {"reverse": reverse, "limit": page_size})
+        return filter(exists, in_order(rows, reverse=reverse))
+
+    def find(self, query: dict[str, object]) -> Iterator[Entry]:
+        self._prover.verdict.unproved.add("matches")
+        seen = set()
+        for entry in self._rows("find", Range(self._table), query):
+            if entry.key in seen:
+                raise unproved(f"the server lists the key {entry.key[:100]!r} twice", entry)
+            seen.add(entry.key)
+            if exists(entry):
+                yield entry
+
+    def _rows(self, route: str, wanted: Range, query: dict[str, object]) -> Iterator[Entry]:
+        ledgers = self._prover.trust.holders(self._table)
+        moment = Moment(self._prover, self._table, self._asked, ledgers)
+        self._prover.check_silent(ledgers)
+        self._prover.verdict.unproved |= {"newest", "complete"}
+        for shown in self._plain.select(route, wanted, moment.parameter, query):
+            yield self._within(moment, self._prover.confirm(shown))
+
+    def history(self, key: bytes, page_size: int | None) -> Iterator[Entry]:
+        ledger = self._prover.trust.holder(self._table, key)
+        moment = Moment(self._prover, self._table, self._asked, [ledger])
+        self._prover.verdict.unproved.add("complete")
+        previous = -1
+        revisions = map(self._prover.confirm, self._plain.history(self._table, key, page_size))
+        for entry in takewhile(moment.includes, revisions):  # The route knows no moment.
+            if entry.sequence is None or entry.sequence <= previous:
+                raise unproved(f"the server lists entry {entry.sequence} twice, or out of order", entry)
+            previous = entry.sequence
+            yield entry
+        self._prover.check_silent([ledger])
+
+
+def erased_in(listing: Iterable[Entry], key: bytes) -> Entry:
+    """The refusal of a get proves no erasure. A listing that begins at the key names the entry, whose receipt tells."""
+    first = next(iter(listing), None)
+    if first is None or first.key != key:
+        raise UnprovedError(f"the server says that the value of {key[:100]!r} was erased, and names no entry")
+    return first

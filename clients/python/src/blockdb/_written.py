@@ -1,0 +1,226 @@
+"""Proves that the ledger has a write as it was sent (docs/LEDGER.md, section Evidence of a write)."""
+
+import json
+import time
+from dataclasses import dataclass
+from datetime import timedelta
+from typing import Any
+
+from . import _verifier as verifier
+from ._model import DEFAULT, Commit, Delete, Place, Put, to_bytes, to_time
+from ._proofs import proving
+from ._prover import Prover, checkpoints_in
+from ._trust import Trust
+from ._verifier import Checkpoint, Part, Placed, Receipt, require
+from ._wire import Fields, Request, lacks_route, refusal
+from .errors import Error, OutcomeUnknownError, RefusedError, UnprovedError
+
+ROUTE = "ledger/written"
+# A lifetime begins by the clock of the member that gets the write, and its block has the time of the leader.
+LIFETIME_TOLERANCE = timedelta(seconds=60)
+
+Name = tuple[str, bytes]
+
+
+def check_can_prove(trust: Trust) -> None:
+    """Finds out before a write what would stop its proof in any case: an old server, or another database."""
+    try:
+        trust.transport.call(Request(ROUTE, body={}), bool)
+    except RefusedError as error:
+        if lacks_route(error):
+            error.args = (f"this server is too old for verified writes; nothing was written. It says: {error}",)
+        raise
+    trust.ledgers()
+
+
+class _UndeclaredTableError(UnprovedError):
+    """The ledger has no rules of a table, so nothing proves that an equal value is as good as a new entry."""
+
+
+@dataclass(frozen=True)
+class _Sent:
+    value: bytes | None
+    ttl: timedelta | None
+    optional: bool
+    """A delete of a key that the transaction has put first. It leaves no entry if the key was absent."""
+
+
+@dataclass(frozen=True)
+class _Evidence:
+    """The evidence of a write, not checked yet."""
+
+    text: str
+    parts: list[Any]
+    request: dict[str, Any] | None
+    salts: list[Any]
+    checkpoints: list[Checkpoint]
+
+    @staticmethod
+    def read(body: bytes) -> "_Evidence | None":
+        if Fields.of_success(body).optional("written", dict) is None:
+            return None
+        fields = Fields(json.loads(body)["written"])  # Without decimals, so that its receipts can be written again.
+        parts, request = fields.required("parts", list), fields.optional("request", dict)
+        require(parts, "it has no part")
+        return _Evidence(body.decode(), parts, request, fields.required("salts", list), checkpoints_in(parts))
+
+    def checked(self, keyring: verifier.Keyring) -> tuple[list[Part], Receipt]:
+        """Steps 1 and 2: the parts, and the closing entry."""
+        home = Part(self.parts[0], keyring, in_bundle=False)
+        if home.outcome.table != "_tx" or home.value == verifier.PLAIN_COMMIT:
+            is_end = len(self.parts) == 1 and self.request is None and not home.outcome.joined
+            require(is_end, "something follows the end of the batch")
+            return [home], home.receipt
+        parts = verifier.verify_bundle(json.dumps({"bundle": 1, "parts": self.parts}), keyring)
+        if self.request is None:
+            return parts, home.receipt
+        request = Receipt(json.dumps(self.request), keyring)
+        # Equal block hashes put the request into the history that the outcome's checkpoint stands for.
+        follows = (request.header.hash, request.sequence) == (home.header.hash, home.receipt.sequence + 1)
+        require(follows and home.outcome.joined, "the request does not follow the commit")
+        return parts, request
+
+
+class WriteCheck:
+    """One verified batch or transaction. It is made before anything is sent."""
+
+    def __init__(self, prover: Prover) -> None:
+        self._prover = prover
+        self._began = time.monotonic()
+        self._sent: dict[Name, _Sent] = {}  # The last write of each key.
+        self._put_first: dict[Name, bool] = {}
+
+    def sent(self, write: Put | Delete) -> None:
+        name = write.table, to_bytes(write.key)
+        put_first = self._put_first.setdefault(name, isinstance(write, Put))
+        if write.if_sequence is not None or (isinstance(write, Put) and write.if_absent):
+            self._prover.verdict.unproved.add("conditions")
+        if isinstance(write, Put):
+            self._sent[name] = _Sent(to_bytes(write.value), write.ttl, optional=False)
+        else:
+            self._sent[name] = _Sent(None, None, optional=put_first)
+
+    def batch(self, request_id: str, claimed: Commit) -> Commit:
+        """Proves a batch that the server has confirmed. Its answer is only a hint."""
+        try:
+            commit = self._prove({"request_id": request_id, "ledger": claimed.ledger_id}, request_id, False)
+        except (Error, OSError, RuntimeError) as error:
+            if isinstance(error, _UndeclaredTableError) and claimed.existing:
+                message = "the server says that the key already has this value; this request wrote nothing, and "
+                raise refusal(409, Fields({"error": "DuplicateKey", "message": f"{message}{error}"})) from None
+            unknown = OutcomeUnknownError(f"the write with the request id {request_id} may have been done: {error}")
+            unknown.request_id = request_id
+            raise unknown from error
+        assert commit
+        return commit
+
+    def transaction(self, transaction_id: str) -> Commit | None:
+        """Proves a transaction that the server has confirmed. Returns None if it leaves no entry."""
+        self._prover.verdict.unproved.add("conditions")
+        try:
+            return self._prove({"tx_id": transaction_id}, transaction_id, True) if self._sent else None
+        except (Error, OSError, RuntimeError) as error:
+            unknown = OutcomeUnknownError(f"the transaction {transaction_id} may have been committed: {error}")
+            unknown.transaction_id = transaction_id
+            raise unknown from error
+
+    def _prove(self, body: dict[str, object], random_id: str, is_transaction: bool) -> Commit | None:
+        trust = self._prover.trust
+
+        def fetch(cosigned: bool) -> _Evidence | None:
+            evidence = trust.transport.send(Request(ROUTE, {"cosigned": cosigned}, body), _Evidence.read)
+            if evidence:
+                self._prover.check_signed(evidence.checkpoints, evidence.text)
+            return evidence
+
+        evidence = trust.cosigned_if_needed(fetch)
+        parts: list[Part] = []
+        own: dict[Name, Placed] = {}
+        if evidence:
+            with proving("the evidence of the write", evidence.text):
+                parts, closing = evidence.checked(trust.keyring())
+                author = closing.entry.author
+                table, key = ("_tx", random_id) if is_transaction else ("_requests", f"{author}\0{random_id}")
+                is_fresh = (closing.entry.table, closing.entry.key) == (table, key.encode())
+                require(is_fresh, "it is about another request than this one")
+                own = self._compare(parts, evidence.salts)
+        places = {
+            name: own.get(name) or self._existing(name, sent)
+            for name, sent in self._sent.items()
+            if name in own or not (sent.optional and is_transaction)
+        }
+        if evidence:
+            self._prover.accept_parts(parts, evidence.text)
+        return _commit(places, own, parts[0] if parts else None, is_transaction) if places else None
+
+    def _compare(self, parts: list[Part], salts: list[Any]) -> dict[Name, Placed]:
+        """Step 4: each entry is one of the writes that were sent."""
+        entries = [placed for part in parts for placed in part.placed]
+        require(len(salts) == len(entries), f"it has {len(salts)} salts for {len(entries)} entries")
+        tolerance = LIFETIME_TOLERANCE + timedelta(seconds=time.monotonic() - self._began)
+        own: dict[Name, Placed] = {}
+        for placed, salt in zip(entries, salts, strict=True):
+            entry, which = placed.entry, f"entry {placed.sequence}"
+            name, foreign = (entry.table, entry.key), f"{which} is none of the writes that were sent"
+            sent = verifier.present(self._sent.get(name), foreign)
+            require(name not in own and (entry.kind == 2) == (sent.value is None), foreign)
+            if sent.value is not None:
+                require(salt is not None, f"the value of {which} is erased by now, so it cannot be compared")
+                verifier.check_value(entry, sent.value, verifier.canonical_base64(salt, "a salt"))
+            lifetime = timedelta(microseconds=entry.expires_at - parts[0].header.timestamp)
+            require(
+                entry.expires_at and abs(lifetime - sent.ttl) <= tolerance if sent.ttl else not entry.expires_at,
+                f"{which} has another expiry than was sent",
+            )
+            own[name] = placed
+        return own
+
+    def _existing(self, name: Name, sent: _Sent) -> Placed:
+        """Step 6: a put adds no entry if its write-once key has the value. Elsewhere that could be an old one."""
+        table, key = name
+        missing = f"the server proves no entry for the write of {key[:100]!r} in table {table!r}"
+        receipt = self._prover.receipt(table, key) if sent.value is not None and not sent.ttl else None
+        if receipt is None or receipt.value != sent.value or receipt.entry.expires_at:
+            raise UnprovedError(missing, receipt.text if receipt else "")
+        if table != DEFAULT:
+            ledger = self._prover.trust.holder(table, key)
+            rules = self._prover.receipt("_tables", table.encode(), system=ledger)
+            if rules is None:
+                raise _UndeclaredTableError(f"nothing is proved, because nobody has created table {table!r}")
+            if not _is_write_once(rules.value):
+                raise UnprovedError(missing, receipt.text)
+        return receipt.placed
+
+
+def _is_write_once(rules: bytes | None) -> bool:
+    try:
+        return Fields(json.loads(rules or b"")).required("policy", str) == "write-once"
+    except ValueError:
+        return False
+
+
+def _commit(places: dict[Name, Placed], own: dict[Name, Placed], home: Part | None, is_transaction: bool) -> Commit:
+    header, sequence, _ = home.receipt.placed if home and is_transaction else next(iter(places.values()))
+    return Commit(
+        ledger_id=header.ledger_id,
+        sequence=sequence,
+        height=header.height,
+        block_hash=header.hash.hex(),
+        timestamp=to_time(header.timestamp),
+        existing=not own,
+        transaction_id=home.outcome.key.decode(errors="replace") if home and home.outcome.table == "_tx" else None,
+        places=tuple(_place(placed, existing=name not in own) for name, placed in places.items()),
+    )
+
+
+def _place(placed: Placed, *, existing: bool) -> Place:
+    header, sequence, entry = placed
+    return Place(
+        table=entry.table,
+        key=entry.key,
+        ledger_id=header.ledger_id,
+        sequence=sequence,
+        height=header.height,
+        timestamp=to_time(header.timestamp),
+        existing=existing,
+    )

@@ -214,7 +214,7 @@ public final class DryRunTarget implements ImportTarget {
     private void readClaims(TableName table) throws IOException {
         if (db != null && !unreadable.contains(table) && claimsRead.add(table)) {
             try (ScanCursor entries = db.now().scan(StoreScan.of(table, KeyRange.all(), EntryDetail.VALUE))) {
-                while (entries.next()) {
+                while (!keys.overflowed() && entries.next()) {
                     claims.remember(
                             table, entries.key(), entries.entry().revision().value());
                 }
@@ -261,19 +261,19 @@ public final class DryRunTarget implements ImportTarget {
         }
         for (Map.Entry<TableName, List<Integer>> table : unknown.entrySet()) {
             List<Integer> numbers = table.getValue();
-            List<@Nullable Revision> stored =
+            List<Long> stored =
                     stored(table.getKey(), numbers.stream().map(operations::get).toList());
             for (int i = 0; i < numbers.size(); i++) {
-                states[numbers.get(i)] = state(stored.get(i));
+                states[numbers.get(i)] = stored.get(i);
             }
         }
         return states;
     }
 
-    private List<@Nullable Revision> stored(TableName table, List<OperationLine> operations) throws IOException {
+    private List<Long> stored(TableName table, List<OperationLine> operations) throws IOException {
         if (db != null && !unreadable.contains(table)) {
             try {
-                return NewestRevisions.of(db.now(), operations);
+                return NewestRevisions.of(db.now(), operations, (operation, found) -> state(found));
             } catch (IOException | RuntimeException e) {
                 if (ErrorCode.of(e) != ErrorCode.FORBIDDEN) {
                     throw e;
@@ -282,7 +282,7 @@ public final class DryRunTarget implements ImportTarget {
                 gaps.add("the keys that table '" + table + "' already has, because you may not read it");
             }
         }
-        return Collections.nCopies(operations.size(), null);
+        return Collections.nCopies(operations.size(), ABSENT);
     }
 
     private static long state(@Nullable Revision stored) {

@@ -7,7 +7,6 @@ import io.blockdb.service.ReadPoint;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 
 /** The entries that a run of an import has written. Others may have written some of them. */
 public sealed interface ImportedRange {
@@ -41,9 +40,7 @@ public sealed interface ImportedRange {
         public List<Boolean> contains(ImportDatabase db, List<OperationLine> stored) throws IOException {
             return last < 0
                     ? Collections.nCopies(stored.size(), false)
-                    : NewestRevisions.of(db.now(), stored).stream()
-                            .map(found -> found != null && contains(found.sequence()))
-                            .toList();
+                    : NewestRevisions.of(db.now(), stored, (put, found) -> found != null && contains(found.sequence()));
         }
 
         private boolean contains(long sequence) {
@@ -72,9 +69,7 @@ public sealed interface ImportedRange {
         public List<Boolean> contains(ImportDatabase db, List<OperationLine> stored) throws IOException {
             return last < 0
                     ? Collections.nCopies(stored.size(), false)
-                    : NewestRevisions.of(db.read(ReadPoint.NOW.cut(before)), stored).stream()
-                            .map(Objects::isNull)
-                            .toList();
+                    : NewestRevisions.of(db.read(ReadPoint.NOW.cut(before)), stored, (put, found) -> found == null);
         }
     }
 }

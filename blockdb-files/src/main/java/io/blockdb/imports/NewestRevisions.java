@@ -7,35 +7,42 @@ import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Looks up the keys of many operations with few requests to the database. */
 public final class NewestRevisions {
     private NewestRevisions() {}
 
-    /** Returns the newest revision of each operation's key, or null if the key is absent. */
-    public static List<@Nullable Revision> of(Moment moment, List<OperationLine> operations) throws IOException {
+    /**
+     * Returns a result for each operation. The stored values are not kept, because they may be large.
+     *
+     * @param result takes an operation and the newest revision of its key, or null if the key is absent
+     */
+    public static <T> List<T> of(
+            Moment moment, List<OperationLine> operations, BiFunction<OperationLine, @Nullable Revision, T> result)
+            throws IOException {
         Map<TableName, List<Integer>> tables = new HashMap<>();
         for (int i = 0; i < operations.size(); i++) {
             tables.computeIfAbsent(operations.get(i).table(), table -> new ArrayList<>())
                     .add(i);
         }
-        List<@Nullable Revision> newest = new ArrayList<>(Collections.nCopies(operations.size(), null));
+        Map<Integer, T> results = new TreeMap<>();
         for (Map.Entry<TableName, List<Integer>> table : tables.entrySet()) {
             List<Integer> numbers = table.getValue();
             numbers.sort((one, other) -> Arrays.compareUnsigned(
                     operations.get(one).key(), operations.get(other).key()));
             List<byte[]> keys =
                     numbers.stream().map(number -> operations.get(number).key()).toList();
-            List<@Nullable Revision> found = moment.getAll(table.getKey(), keys);
-            for (int i = 0; i < found.size(); i++) {
-                newest.set(numbers.get(i), found.get(i));
-            }
+            moment.getAll(
+                    table.getKey(),
+                    keys,
+                    (found, i) -> results.put(numbers.get(i), result.apply(operations.get(numbers.get(i)), found)));
         }
-        return newest;
+        return List.copyOf(results.values());
     }
 }

@@ -34,11 +34,11 @@ final class UnchangedRows {
         if (numbers.isEmpty()) {
             return numbers;
         }
-        List<@Nullable Revision> newest = NewestRevisions.of(
-                db.now(), numbers.stream().map(operations::get).toList());
+        List<Boolean> same = NewestRevisions.of(
+                db.now(), numbers.stream().map(operations::get).toList(), UnchangedRows::isUnchanged);
         List<Integer> unchanged = new ArrayList<>();
         for (int i = 0; i < numbers.size(); i++) {
-            if (isUnchanged(operations.get(numbers.get(i)), newest.get(i))) {
+            if (same.get(i)) {
                 unchanged.add(numbers.get(i));
             }
         }

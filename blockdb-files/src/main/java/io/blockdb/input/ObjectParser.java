@@ -9,7 +9,7 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
-/** Parses lines with one JSON object each. Duplicate fields are refused. */
+/** Parses lines with one JSON object each. Duplicate fields are refused. It keeps nothing of a line. */
 public final class ObjectParser {
     /** Reads the fields of an object, up to its end. */
     public interface Fields {
@@ -23,29 +23,23 @@ public final class ObjectParser {
             Pattern.DOTALL);
 
     /** For a file of the user, with objects of any size. */
-    public static final ObjectParser OF_FILES = new ObjectParser(-1, true);
+    public static final ObjectParser OF_FILES = new ObjectParser(-1);
+
+    /** For a server. It limits the names, values and brackets of a line, and so the memory that finds duplicate fields. */
+    public static final ObjectParser BOUNDED = new ObjectParser(100_000);
 
     private final JsonFactory json;
 
-    private ObjectParser(long tokensMax, boolean keepsNames) {
+    private ObjectParser(long tokensMax) {
         this.json = JsonFactory.builder()
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                 .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
-                .configure(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES, keepsNames)
+                .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                 .streamReadConstraints(StreamReadConstraints.builder()
                         .maxStringLength(JsonInput.LINE_MAX)
                         .maxTokenCount(tokensMax)
                         .build())
                 .build();
-    }
-
-    /**
-     * A parser for a server. It keeps nothing of a line.
-     *
-     * @param tokensMax the most names, values and brackets of a line. It limits the memory that finds duplicate fields
-     */
-    public static ObjectParser bounded(long tokensMax) {
-        return new ObjectParser(tokensMax, false);
     }
 
     /** @throws InputException if the line is not exactly one JSON object */

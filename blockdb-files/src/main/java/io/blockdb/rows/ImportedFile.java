@@ -34,8 +34,18 @@ public final class ImportedFile {
 
     private static final int DRAWN_LINES = 10;
 
+    /**
+     * What reading a file may take.
+     *
+     * @param row the length of the longest row of CSV or TSV
+     */
+    public record Limits(int row, ObjectParser objects) {
+        public static final Limits OF_COMMAND_LINE = new Limits(LineInput.LINE_MAX, ObjectParser.OF_FILES);
+        public static final Limits OF_SERVER = new Limits(256 << 10, ObjectParser.BOUNDED);
+    }
+
     private final FileOptions options;
-    private final int rowMax;
+    private final Limits limits;
     private @Nullable InputText text;
     private @Nullable ImportLayout layout;
     /** Checks the text before anything is written; null if only its encoding is checked. */
@@ -43,9 +53,8 @@ public final class ImportedFile {
     /** What was recognized in the file and decides how it is read. */
     private final List<String> found = new ArrayList<>();
 
-    /** @param rowMax the length of the longest row of CSV or TSV */
-    public ImportedFile(FileOptions options, int rowMax) {
-        this.rowMax = rowMax;
+    public ImportedFile(FileOptions options, Limits limits) {
+        this.limits = limits;
         this.options = options;
     }
 
@@ -115,8 +124,8 @@ public final class ImportedFile {
             furtherCheck = new JsonDocument(key == null ? Set.of("key") : fields(key))::check;
         }
         JsonOperations.Mapping mapping = key == null
-                ? new OperationParser(name, clock)::parseAny
-                : new KeyedJsonMapping(name, key, options.valueField());
+                ? new OperationParser(name, clock, limits.objects())::parseAny
+                : new KeyedJsonMapping(limits.objects(), name, key, options.valueField());
         return new JsonOperations(new JsonInput(opened.content()), mapping);
     }
 
@@ -219,7 +228,7 @@ public final class ImportedFile {
             RowMapping mapping,
             @Nullable FooterDetector footerDetector)
             throws IOException {
-        DelimitedInput rows = new DelimitedInput(content, table.dialect(), DelimitedInput.READ_SIZE, rowMax);
+        DelimitedInput rows = new DelimitedInput(content, table.dialect(), DelimitedInput.READ_SIZE, limits.row());
         rows.skipTo(table.offset(), table.lines());
         return new RowOperations(rows, table, mapping, footerDetector, options.footer());
     }
@@ -276,9 +285,9 @@ public final class ImportedFile {
         private final @Nullable String valueField;
 
         /** @param valueField the field that is the value; null: the whole object */
-        KeyedJsonMapping(TableName table, KeyTemplate key, @Nullable String valueField) {
+        KeyedJsonMapping(ObjectParser objects, TableName table, KeyTemplate key, @Nullable String valueField) {
             this.table = table;
-            this.fields = new KeyFields(ObjectParser.OF_FILES, key, valueField);
+            this.fields = new KeyFields(objects, key, valueField);
             this.valueField = valueField;
         }
 

@@ -19,10 +19,16 @@ import java.time.InstantSource;
  */
 public final class OperationParser {
     private final OperationFields fields;
+    private final ObjectParser objects;
 
     /** @param defaultTable the table of lines that name no table */
     public OperationParser(TableName defaultTable, InstantSource clock) {
+        this(defaultTable, clock, ObjectParser.OF_FILES);
+    }
+
+    OperationParser(TableName defaultTable, InstantSource clock, ObjectParser objects) {
         this.fields = new OperationFields(defaultTable, clock);
+        this.objects = objects;
     }
 
     /**
@@ -45,7 +51,7 @@ public final class OperationParser {
     InputLine parseAny(long number, String line) throws IOException {
         fields.begin();
         try {
-            ObjectParser.OF_FILES.parse(line, parser -> {
+            objects.parse(line, parser -> {
                 while (parser.nextToken() != JsonToken.END_OBJECT) {
                     field(parser.currentName(), parser);
                 }

@@ -30,6 +30,8 @@ public final class Query {
     /** How many entries a search reads at most, unless {@link #scanMax} says otherwise. */
     public static final long SCAN_MAX = 1_000_000;
 
+    private static final long SELECTED_MAX = 8 << 20;
+
     private final TableName table;
     private final WhereClause where;
     private final String order;
@@ -239,7 +241,18 @@ public final class Query {
      * @param value null if it was erased
      */
     public Map<String, @Nullable Object> select(byte @Nullable [] value) {
-        return Projection.of(isGrouped() ? QueryOutputs.NONE : outputs, value);
+        return Projection.of(isGrouped() ? QueryOutputs.NONE : outputs, value, Long.MAX_VALUE);
+    }
+
+    /**
+     * As {@link #select}, in the memory that a server has for it.
+     *
+     * @throws SearchLimitException if the fields are together twice as long as the longest value
+     * @hidden
+     */
+    @Internal
+    public Map<String, @Nullable Object> selectBounded(byte @Nullable [] value) {
+        return Projection.of(outputs, value, SELECTED_MAX);
     }
 
     /**

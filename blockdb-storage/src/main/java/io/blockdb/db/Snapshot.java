@@ -132,8 +132,8 @@ public final class Snapshot {
     @Internal
     public Hits search(Query query, Runnable goingOn, Map<byte[], Snapshot> replaced) throws IOException {
         NavigableMap<byte[], ReadView> views = new TreeMap<>(Arrays::compareUnsigned);
-        replaced.forEach((key, other) -> views.put(key, other.view));
-        return new QueryExecution(view, indexes, query.criteria(), goingOn, views).run();
+        replaced.forEach((key, other) -> views.put(key, other.view.announcing(length -> {})));
+        return new QueryExecution(view.announcing(length -> {}), indexes, query.criteria(), goingOn, views).run();
     }
 
     /**
@@ -175,7 +175,8 @@ public final class Snapshot {
      * The same snapshot, for callers that must know the size of a value before it is read into memory.
      *
      * @param announced receives the length of each value that is not in the index, before the value is read. An
-     *     exception that it throws ends the read
+     *     exception that it throws ends the read. A search does not announce the values that it only examines, one at
+     *     a time
      */
     public Snapshot announcing(IntConsumer announced) {
         return new Snapshot(view.announcing(announced), height, indexes);

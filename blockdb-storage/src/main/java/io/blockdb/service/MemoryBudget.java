@@ -23,6 +23,7 @@ public final class MemoryBudget {
     private final long max;
     private final AtomicLong all = new AtomicLong();
     private final AtomicLong kept = new AtomicLong();
+    private final AtomicLong refusals = new AtomicLong();
 
     /** A budget of this many bytes. */
     public MemoryBudget(long max) {
@@ -49,6 +50,11 @@ public final class MemoryBudget {
         return all.get();
     }
 
+    /** How often bytes were not available. While this grows, clients that hold memory and do not read should give way. */
+    public long refusals() {
+        return refusals.get();
+    }
+
     /** An empty account for what is in transit: a request, what is read for it, or its answer. */
     public Account forRequest() {
         return new Account(false);
@@ -57,6 +63,14 @@ public final class MemoryBudget {
     /** An empty account for what a client keeps between its requests. */
     public Account forState() {
         return new Account(true);
+    }
+
+    /** The refusal of what does not fit even if nobody else takes memory. */
+    public static StoreException tooLarge(String what) {
+        return new StoreException(
+                ErrorCode.TOO_LARGE,
+                "the server has no memory left for " + what + ", even if no other client takes any: ask for less at"
+                        + " once, or give the server a larger heap");
     }
 
     private static boolean add(AtomicLong taken, long bytes, long limit) {
@@ -80,6 +94,7 @@ public final class MemoryBudget {
             }
             if (!add(all, bytes, max)) {
                 kept.addAndGet(state ? -bytes : 0);
+                refusals.incrementAndGet();
                 return false;
             }
             held.addAndGet(bytes);
@@ -90,15 +105,24 @@ public final class MemoryBudget {
          * Takes bytes.
          *
          * @param what what they are for, such as {@code this transaction}
-         * @throws StoreException with {@link ErrorCode#BUSY} if they are not available
+         * @throws StoreException with {@link ErrorCode#BUSY} if they are not available now, and with {@link
+         *     ErrorCode#TOO_LARGE} if they never are
          */
         public void take(long bytes, String what) {
+            if (!canEverHold(held() + bytes)) {
+                throw tooLarge(what);
+            }
             if (!tryTake(bytes)) {
                 throw new StoreException(
                         ErrorCode.BUSY,
                         "the server has no memory left for " + what + ", because its clients use all that they may"
                                 + " take: repeat the request later");
             }
+        }
+
+        /** Whether it could hold so many bytes if nobody else took any. */
+        public boolean canEverHold(long bytes) {
+            return bytes <= (state ? max / KEPT_SHARE : max);
         }
 
         /** Gives bytes back, but no more than it holds. */

@@ -10,8 +10,8 @@ import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,14 +34,14 @@ public interface Moment {
      * As {@link #get} for many keys of a table, without blocks and authors.
      *
      * @param keys sorted as unsigned bytes, without duplicates
+     * @param found takes the revision of each key, or null, and the number of the key
      */
-    default List<@Nullable Revision> getAll(TableName table, List<byte[]> keys) throws IOException {
-        List<@Nullable Revision> all = new ArrayList<>(keys.size());
-        for (byte[] key : keys) {
-            Entry entry = get(table, key, EntryDetail.VALUE);
-            all.add(entry == null ? null : entry.revision());
+    default void getAll(TableName table, List<byte[]> keys, ObjIntConsumer<@Nullable Revision> found)
+            throws IOException {
+        for (int i = 0; i < keys.size(); i++) {
+            Entry entry = get(table, keys.get(i), EntryDetail.VALUE);
+            found.accept(entry == null ? null : entry.revision(), i);
         }
-        return all;
     }
 
     /**

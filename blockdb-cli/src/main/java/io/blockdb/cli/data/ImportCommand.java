@@ -22,7 +22,6 @@ import io.blockdb.imports.ImportBatcher;
 import io.blockdb.imports.ImportedRange;
 import io.blockdb.imports.Importer;
 import io.blockdb.rows.ImportedFile;
-import io.blockdb.rows.LineInput;
 import io.blockdb.rows.LineSource;
 import io.blockdb.rows.OperationInput;
 import io.blockdb.rows.OperationLine;
@@ -185,7 +184,7 @@ public final class ImportCommand extends BaseCommand {
             throw new UsageException("--batch-size must be 1 to " + CountFormat.format(WriteLimits.BATCH_OPERATIONS));
         }
         TableName name = table.toWrite();
-        input = new ImportedFile(options.given(), LineInput.LINE_MAX);
+        input = new ImportedFile(options.given(), ImportedFile.Limits.OF_COMMAND_LINE);
         long begun = System.nanoTime();
         try (LineSource source = FileArgument.open(file, session());
                 OperationInput operations = input.open(source, file, name, new LifetimeClock(this::lifetimeBegin))) {

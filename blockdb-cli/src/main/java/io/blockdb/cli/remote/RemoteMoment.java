@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,24 +148,23 @@ final class RemoteMoment implements Moment {
 
     /** Lists the keys from the first to the last. After many other keys, it begins a new listing at the next one. */
     @Override
-    public List<@Nullable Revision> getAll(TableName table, List<byte[]> keys) throws IOException {
-        List<@Nullable Revision> all = new ArrayList<>();
-        while (all.size() < keys.size()) {
-            ScanCursor entries = scan(
-                    StoreScan.of(table, through(keys.get(all.size()), keys.get(keys.size() - 1)), EntryDetail.VALUE));
-            for (int others = 0; all.size() < keys.size() && others < FIRST_PAGE; others++) {
+    public void getAll(TableName table, List<byte[]> keys, ObjIntConsumer<@Nullable Revision> found)
+            throws IOException {
+        for (int done = 0; done < keys.size(); ) {
+            ScanCursor entries =
+                    scan(StoreScan.of(table, through(keys.get(done), keys.get(keys.size() - 1)), EntryDetail.VALUE));
+            for (int others = 0; done < keys.size() && others < FIRST_PAGE; others++) {
                 Revision listed = entries.next() ? entries.entry().revision() : null;
-                while (all.size() < keys.size()) {
-                    int order = listed == null ? -1 : Arrays.compareUnsigned(keys.get(all.size()), listed.key());
+                while (done < keys.size()) {
+                    int order = listed == null ? -1 : Arrays.compareUnsigned(keys.get(done), listed.key());
                     if (order > 0) {
                         break;
                     }
-                    all.add(order == 0 ? listed : null);
+                    found.accept(order == 0 ? listed : null, done++);
                     others = 0;
                 }
             }
         }
-        return all;
     }
 
     /** Asks for a page of a length, or for one of the usual length if the server refuses so long a page. */

@@ -2,7 +2,6 @@ package io.blockdb.server.http;
 
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
-import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.http.json.HttpProblem;
@@ -126,7 +125,7 @@ public final class HttpRouter {
         if (shared) {
             ctx.header("Access-Control-Expose-Headers", CORS_EXPOSED);
         }
-        if (ctx.path().startsWith("/health")) {
+        if (ctx.path().equals("/health") || ctx.path().startsWith("/health/")) {
             return; // Health checks must get through especially when the server is overloaded.
         }
         // The member that has passed on a request has counted it for its address.
@@ -141,7 +140,7 @@ public final class HttpRouter {
         };
         ctx.attribute(TAKEN, release);
         feeds.offer(ctx);
-        counted.countBody(settings.get(LimitSettings.BODY_SIZE));
+
         if (ctx.method().equals(HandlerType.OPTIONS)) {
             options(ctx, shared);
             ctx.skipRemainingHandlers();

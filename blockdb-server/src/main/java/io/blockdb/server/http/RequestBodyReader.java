@@ -39,6 +39,7 @@ public final class RequestBodyReader {
     private static final String LATE = "io.blockdb.body.late";
 
     private final Request request;
+    private final RequestMemory memory;
     private final int bytesMax;
     private final Duration timeout;
     private final Supplier<HttpProblem> tooSlow;
@@ -56,7 +57,9 @@ public final class RequestBodyReader {
         if (announced > bytesMax) {
             throw tooLong(bytesMax);
         }
-        this.bytes = new byte[announced >= 0 ? (int) announced : PART];
+        this.memory = RequestMemory.of(ctx);
+        memory.checkRoomForBody(announced);
+        this.bytes = new byte[announced >= 0 ? (int) Math.min(announced, SMALL) : PART];
     }
 
     /** Calls the handler once the body has arrived. It can have up to {@link #SMALL} bytes. */
@@ -203,8 +206,10 @@ public final class RequestBodyReader {
         if (more > bytesMax - length) {
             throw tooLong(bytesMax);
         }
+        memory.countBodyAs(length + more);
         if (length + more > bytes.length) {
-            bytes = Arrays.copyOf(bytes, (int) Math.min(bytesMax, Math.max(length + more, 2L * bytes.length)));
+            long most = announced >= 0 ? announced : bytesMax;
+            bytes = Arrays.copyOf(bytes, (int) Math.max(length + more, Math.min(most, 2L * bytes.length)));
         }
         part.get(bytes, length, more);
         length += more;

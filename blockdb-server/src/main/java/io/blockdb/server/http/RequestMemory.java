@@ -37,6 +37,7 @@ public final class RequestMemory {
     private final MemoryBudget.Account values;
     private final MemoryBudget.Account response;
     private long responseLength;
+    private boolean written;
     private @Nullable Runnable endTurn;
 
     RequestMemory(Context ctx, MemoryBudget budget, RequestLimits limits) {
@@ -54,21 +55,27 @@ public final class RequestMemory {
         return Objects.requireNonNull(ctx.attribute(ATTRIBUTE), "this request is not counted");
     }
 
-    /** Counts the body before it is read. One body of the largest size always fits if no other request takes memory. */
-    void countBody(int bytesMax) {
-        long length = JettyAccess.request(ctx).getLength();
-        boolean unknown = length < 0 && ctx.header("Transfer-Encoding") != null;
-        if (unknown || (length > SMALL_BODY && length <= bytesMax)) {
-            countBodyAs(unknown ? bytesMax : length);
-        }
+    /** Refuses a body that has no room now, before the client sends it. Its bytes count only once they arrive. */
+    void checkRoomForBody(long length) {
+        countBodyAs(length);
+        body.close();
     }
 
-    /** Counts the body as one of at least this length. That is for a body that grows when it is unpacked or parsed. */
+    /** Counts the body as one of at least this length. A body grows while it arrives, and when it is unpacked or parsed. */
     public void countBodyAs(long length) {
+        // One body of the largest size always fits if no other request takes memory.
         long missing = Math.min(BODY_COPIES * length, budget.largest()) - body.held();
         if (length > SMALL_BODY && missing > 0) {
             take(body, missing, "too many large bodies are in transit");
         }
+    }
+
+    /**
+     * Says that the request has changed the database. A refusal would now invite a repeat. So the response takes over the
+     * memory of the body, and is sent even if that is too little.
+     */
+    public void markWritten() {
+        written = true;
     }
 
     /** Counts a request that becomes a stream. It keeps its path and its query, with a key, until the stream ends. */
@@ -107,8 +114,14 @@ public final class RequestMemory {
         long missing = responseLength - HttpResponseSender.AT_ONCE - response.held();
         if (missing > 0) {
             boolean first = response.held() == 0;
-            take(response, Math.max(missing, HttpResponseSender.AT_ONCE), "too many large responses are in transit");
-            if (first) {
+            long bytes = Math.max(missing, HttpResponseSender.AT_ONCE);
+            if (written) {
+                body.give(bytes);
+                boolean unused = response.tryTake(bytes);
+            } else {
+                take(response, bytes, "too many large responses are in transit");
+            }
+            if (first && response.held() > 0) {
                 Request.addCompletionListener(JettyAccess.request(ctx), failure -> response.close());
             }
         }
@@ -139,7 +152,10 @@ public final class RequestMemory {
         };
     }
 
-    private static void take(MemoryBudget.Account account, long bytes, String why) {
+    private void take(MemoryBudget.Account account, long bytes, String why) {
+        if (!account.canEverHold(body.held() + values.held() + response.held() + bytes)) {
+            throw MemoryBudget.tooLarge("this request");
+        }
         if (!account.tryTake(bytes)) {
             throw refusal(why);
         }

@@ -108,9 +108,11 @@ final class RedisReply {
         long length = Math.max((long) size + more, 2L * bytes.length);
         if (length > SMALL && (length > Integer.MAX_VALUE - 8 || !memory.tryTake(length - memory.held()))) {
             if (!always) {
+                boolean later = memory.canEverHold(length);
                 throw new StoreException(
-                        ErrorCode.BUSY,
-                        "there is not enough memory for such a large answer now: ask for less at once, for example with SCAN");
+                        later ? ErrorCode.BUSY : ErrorCode.TOO_LARGE,
+                        "there is not enough memory for such a large answer" + (later ? " now" : "")
+                                + ": ask for less at once, for example with SCAN");
             }
             length = (long) size + more + SMALL;
         }

@@ -11,6 +11,7 @@ import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.server.http.RunningServer.Answer;
+import io.blockdb.service.LocalStore;
 import io.blockdb.service.MemoryBudget;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
@@ -202,6 +204,25 @@ class ImportTest {
                 query + "&dry_run=true",
                 rows(0) + "x,a,b\n".repeat(2) + rows(300).substring(8).replace(",a", ",\"a\"b"));
         assertEquals(100, many.body().split("\"fail\"", -1).length - 1, many::body);
+    }
+
+    @Test
+    void anImportThatHasBegunNeedsNoMoreMemory() throws Exception {
+        post("tables", "{\"name\":\"tight\",\"policy\":\"versioned\"}");
+        String failing = IntStream.range(0, 100)
+                .mapToObj(i -> i + "," + "x".repeat(100) + "\n")
+                .collect(Collectors.joining());
+        ShardedServers.await("earlier requests have ended", () -> server.memory.taken() == 0);
+        try (MemoryBudget.Account others = server.memory.forRequest();
+                TrialServer.Hold hold = server.holdNext(LocalStore.class)) {
+            FutureTask<Answer> answer = new FutureTask<>(() ->
+                    send("table=tight&format=csv&key=id&type=n=number&skip_failed=true", "id,n\nk,1\n" + failing));
+            new Thread(answer).start();
+            hold.reached().await();
+            others.take(server.memory.max() - server.memory.taken(), "other requests");
+            hold.over().countDown();
+            counts(answer.get(), 1, 0, 100);
+        }
     }
 
     @Test

@@ -1,9 +1,16 @@
 package io.blockdb.server.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.StoreException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -52,5 +59,57 @@ class RequestMemoryTest {
             assertEquals(200, http.post(transaction + "/rollback", "").status());
             ShardedServers.await("all memory is given back", () -> server.memory.taken() == 0);
         }
+    }
+
+    @Test
+    void aBodyCountsOnlyWhatHasArrived(@TempDir Path directory) throws Exception {
+        try (TrialServer server = new TrialServer(directory)) {
+            String head = "POST /api/v1/ingest/events?key=id HTTP/1.1\r\nHost: test\r\nConnection: close\r\n";
+            try (Socket slow = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+                slow.getOutputStream().write((head + "Content-Length: 11000000\r\n\r\n" + LONG).getBytes(UTF_8));
+                ShardedServers.await("the part is counted", () -> server.memory.taken() == 4L * LONG.length());
+            }
+            ShardedServers.await("the part is given back", () -> server.memory.taken() == 0);
+
+            try (MemoryBudget.Account others = server.memory.forRequest()) {
+                others.take(server.memory.max(), "others");
+                String chunked = head + "Transfer-Encoding: chunked\r\n\r\n8\r\n{\"id\":1}\r\n0\r\n\r\n";
+                assertEquals("1", RunningServer.raw(server.port(), chunked).field("written"));
+            }
+        }
+    }
+
+    @Test
+    void aSearchHoldsNeitherAllValuesThatItReadsNorAllCopiesOfOne(@TempDir Path directory) throws Exception {
+        try (TrialServer server = new TrialServer(directory)) {
+            RunningServer http = RunningServer.at(server.port());
+            String value = "{\"n\":2,\"a\":{\"a\":{\"a\":\"" + LONG.repeat(30) + "\"}}}";
+            server.node().database().put(TableName.of("healthcare"), new byte[] {'k'}, value.getBytes(UTF_8));
+            String find = "/api/v1/find?table=healthcare&keys_only=true&";
+            assertEquals(200, http.get(find + "fields=a,a.a").status());
+            assertEquals(413, http.get(find + "fields=a,a.a,a.a.a").status());
+            assertEquals(200, http.get("/healthcare/key/k").status());
+
+            ShardedServers.await("all memory is given back", () -> server.memory.taken() == 0);
+            try (MemoryBudget.Account others = server.memory.forRequest()) {
+                others.take(server.memory.max(), "others");
+                assertEquals("2", http.get(find + "sum=n").field("sum(n)"));
+                assertEquals(429, http.get("/healthcare/key/k").status());
+            }
+        }
+    }
+
+    @Test
+    void whatCanNeverFitIsNotToldToComeLater() {
+        MemoryBudget budget = new MemoryBudget(1000);
+        MemoryBudget.Account own = budget.forRequest();
+        own.take(600, "this");
+        budget.forRequest().take(300, "another");
+        assertEquals(
+                ErrorCode.BUSY,
+                assertThrows(StoreException.class, () -> own.take(400, "this")).code());
+        assertEquals(
+                ErrorCode.TOO_LARGE,
+                assertThrows(StoreException.class, () -> own.take(401, "this")).code());
     }
 }

@@ -97,7 +97,8 @@ class OpenTransactionsTest {
             }
         };
 
-        assertEquals(ErrorCode.BUSY, assertThrows(StoreException.class, fill).code());
+        assertEquals(
+                ErrorCode.TOO_LARGE, assertThrows(StoreException.class, fill).code());
 
         try (MemoryBudget.Account request = memory.forRequest()) {
             assertTrue(request.tryTake(memory.largest()));

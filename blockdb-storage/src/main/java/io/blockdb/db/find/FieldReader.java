@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,10 +31,11 @@ final class FieldReader {
     /**
      * Reads UTF-8 without looking for another encoding, which would take a fifth of the time. Unique indexes decide by
      * what it reads. So the limits are not the defaults, which a program can change, and collisions in the table of
-     * names, whose seed is random, are no error.
+     * names, whose seed is random, are no error. Without that table, Jackson would read invalid UTF-8 in another way.
      */
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(JsonFactory.Feature.CHARSET_DETECTION)
+            .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
             .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNestingDepth(DEPTH_MAX)
@@ -41,6 +43,12 @@ final class FieldReader {
                     .maxNameLength(NAME_LENGTH_MAX)
                     .build())
             .build();
+
+    /** A factory keeps the names that its parsers have read. So it is replaced after so many bytes. */
+    private static final int BYTES_OF_FACTORY = 256 << 10;
+
+    private static final AtomicLong BYTES_READ = new AtomicLong();
+    private static volatile JsonFactory factory = JSON.copy();
 
     private final Node root = new Node();
     private final Sink sink;
@@ -112,7 +120,12 @@ final class FieldReader {
     }
 
     static JsonParser parser(byte[] value) throws IOException {
-        return JSON.createParser(value);
+        JsonFactory used = factory;
+        if (BYTES_READ.addAndGet(value.length) > BYTES_OF_FACTORY) {
+            BYTES_READ.set(0);
+            factory = JSON.copy();
+        }
+        return used.createParser(value);
     }
 
     /** The value that the sink is receiving, as it is written. A text has no quotes. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.db.Hits;
+import io.blockdb.db.SearchLimitException;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.math.BigDecimal;
@@ -36,11 +37,22 @@ public final class Projection {
         this.out = JSON.createGenerator(text);
     }
 
-    /** The fields of a value by their names. All are null if the value is not JSON. */
-    public static Map<String, @Nullable Object> of(QueryOutputs outputs, byte @Nullable [] value) {
+    /**
+     * The fields of a value by their names. All are null if the value is not JSON.
+     *
+     * @param lengthMax the most characters of all fields. Fields that lie inside each other repeat parts of the value
+     */
+    public static Map<String, @Nullable Object> of(QueryOutputs outputs, byte @Nullable [] value, long lengthMax) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        long length = 0;
         for (QueryOutputs.Column column : outputs.columns()) {
-            fields.put(column.name(), value == null ? null : of(column.field(), value));
+            Object field = value == null ? null : of(column.field(), value);
+            length += String.valueOf(field).length();
+            if (length > lengthMax) {
+                throw new SearchLimitException("the fields of one entry have more than " + lengthMax
+                        + " characters together: leave out those that lie inside another one");
+            }
+            fields.put(column.name(), field);
         }
         return fields;
     }

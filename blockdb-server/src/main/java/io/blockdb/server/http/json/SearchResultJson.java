@@ -58,7 +58,7 @@ public final class SearchResultJson {
             EntryJson.key(json, revision.key(), encoding);
             json.writeNumberField("sequence_number", revision.sequence());
         }
-        Map<String, @Nullable Object> fields = query.select(revision.value());
+        Map<String, @Nullable Object> fields = query.selectBounded(revision.value());
         values(json, "fields", fields);
         json.writeEndObject();
         for (Map.Entry<String, @Nullable Object> field : fields.entrySet()) {

@@ -79,7 +79,7 @@ public record Api(
         List<Route> routes = Stream.of(
                         writes.routes(),
                         new IngestResource(answers, config, timeout, memory).routes(),
-                        new ImportResource(ledgers.reports(), config, timeout, memory).routes(),
+                        new ImportResource(ledgers.reports(), config, timeout).routes(),
                         new ReadResource(targets, read, ledgers.proofs()).routes(),
                         new ScanResource(targets, read).routes(),
                         new FindResource(targets, read, timeout).routes(),

@@ -33,7 +33,7 @@ import java.time.temporal.ChronoUnit;
  */
 final class FileImport {
     private static final int LINES_MAX = 100_000;
-    private static final int ROW_BYTES_MAX = 256 << 10;
+
     private static final int HEADER_LENGTH_MAX = 16 << 10;
     private static final int WRITTEN_BYTES_MAX = 64 << 20;
     private static final int KEY_MEMORY = 8 << 20;
@@ -63,7 +63,7 @@ final class FileImport {
         this.config = config;
         this.name = name;
         this.content = content;
-        this.file = new ImportedFile(options, ROW_BYTES_MAX);
+        this.file = new ImportedFile(options, ImportedFile.Limits.OF_SERVER);
         this.table = table;
         this.skipUnchanged = skipUnchanged;
         this.clock = InstantSource.fixed(Instant.EPOCH.plus(db.time(), ChronoUnit.MICROS));

@@ -7,11 +7,7 @@ import io.blockdb.rows.OperationLine;
 import io.blockdb.server.ledgers.LedgerTarget;
 import io.blockdb.server.ledgers.ReportService;
 import io.blockdb.server.security.AccessGuard;
-import io.blockdb.service.MemoryBudget;
-import io.blockdb.service.Moment;
-import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
-import io.blockdb.service.Task;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -20,13 +16,8 @@ import java.util.List;
  * The database that an import uses, with the rights of the caller.
  *
  * <p>Threading: one thread at a time.
- *
- * @param values counts the stored values of the last moment that was read
  */
-record GuardedImportDatabase(AccessGuard guard, ReportService reports, MemoryBudget.Account values)
-        implements ImportDatabase {
-    /** The import's own memory has room for a batch of these. */
-    private static final int SMALL_VALUE = 4 << 10;
+record GuardedImportDatabase(AccessGuard guard, ReportService reports) implements ImportDatabase {
 
     /** Fails if the caller may not write a batch. The lines of an export name their own tables, and create them. */
     void checkRights(ImportBatch batch) throws IOException {
@@ -47,16 +38,6 @@ record GuardedImportDatabase(AccessGuard guard, ReportService reports, MemoryBud
     @Override
     public Store store() {
         return guard.store();
-    }
-
-    @Override
-    public Moment read(ReadPoint at) throws IOException {
-        values.close();
-        return Task.await(guard.store().read(at.announcing(length -> {
-            if (length > SMALL_VALUE) {
-                values.take(length, "a stored value");
-            }
-        })));
     }
 
     /** Shards have no unique indexes, and an import asks for no others. */

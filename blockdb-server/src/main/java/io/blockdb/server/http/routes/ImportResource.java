@@ -19,7 +19,6 @@ import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.ledgers.ReportService;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.service.Deadline;
-import io.blockdb.service.MemoryBudget;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.javalin.http.Context;
@@ -41,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeout how long the rehearsal may take
  */
-record ImportResource(ReportService reports, ServerConfig config, Duration timeout, MemoryBudget memory) {
+record ImportResource(ReportService reports, ServerConfig config, Duration timeout) {
     private static final int FILE_BYTES_MAX = 8 << 20;
     private static final int NAME_LENGTH_MAX = 255;
 
@@ -51,8 +50,11 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
     /** The rows of a footer are held back until the file ends. */
     private static final int FOOTER_ROWS_MAX = 100;
 
-    /** The buffers, a batch and the remembered keys take as much memory as a body of this length. */
-    private static final int WORK_AS_BODY = 6 << 20;
+    /**
+     * The buffers, a batch, one stored value and the remembered keys take as much memory as a body of this length. An
+     * import asks for no more later, so it is not refused halfway.
+     */
+    private static final int WORK_AS_BODY = 8 << 20;
 
     /** A web page cannot send any of these without asking the server first. */
     private static final Set<String> TYPES = Set.of(
@@ -113,21 +115,23 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
 
         BooleanSupplier retrySafe = () -> dryRun;
         ctx.attribute(ProblemMapper.RETRY_SAFE, retrySafe);
-        try (MemoryBudget.Account values = memory.forRequest()) {
-            GuardedImportDatabase db = new GuardedImportDatabase(HttpArguments.guard(ctx), reports, values);
-            FileImport job = new FileImport(db, config, name, file, options, table, skipUnchanged);
-            ImportReport rehearsed = job.dryRun(new Deadline(timeout));
-            if (!dryRun && !skipFailed && rehearsed.failed() > 0) {
-                throw HttpProblem.invalid(CountFormat.format(rehearsed.failed(), "line")
-                        + " would fail, so nothing was written; skip_failed=true writes the others. The first is "
-                        + rehearsed.firstFailure());
-            }
-            ImportReport report = dryRun ? rehearsed : job.write();
-            HttpReplies.large(ctx, json -> {
-                json.writeBooleanField("dry_run", dryRun);
-                report.write(json);
-            });
+
+        GuardedImportDatabase db = new GuardedImportDatabase(HttpArguments.guard(ctx), reports);
+        FileImport job = new FileImport(db, config, name, file, options, table, skipUnchanged);
+        ImportReport rehearsed = job.dryRun(new Deadline(timeout));
+        if (!dryRun && !skipFailed && rehearsed.failed() > 0) {
+            throw HttpProblem.invalid(CountFormat.format(rehearsed.failed(), "line")
+                    + " would fail, so nothing was written; skip_failed=true writes the others. The first is "
+                    + rehearsed.firstFailure());
         }
+        ImportReport report = dryRun ? rehearsed : job.write();
+        if (!dryRun) {
+            RequestMemory.of(ctx).markWritten();
+        }
+        HttpReplies.large(ctx, json -> {
+            json.writeBooleanField("dry_run", dryRun);
+            report.write(json);
+        });
     }
 
     private byte[] unpacked(Context ctx) {

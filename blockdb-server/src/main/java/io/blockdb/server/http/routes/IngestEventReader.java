@@ -44,7 +44,6 @@ final class IngestEventReader {
     private static final int EVENT_BYTES = 64;
 
     private static final int HEAD_LENGTH = 256;
-    private static final ObjectParser OBJECTS = ObjectParser.bounded(100_000);
 
     /** Skips strings, so the limit on their length only keeps names and numbers short. */
     private static final JsonFactory SYNTAX = JsonFactory.builder()
@@ -82,7 +81,7 @@ final class IngestEventReader {
             RejectedEvents refusals) {
         this.body = body;
         this.table = table;
-        this.keys = new KeyFields(OBJECTS, key, null);
+        this.keys = new KeyFields(ObjectParser.BOUNDED, key, null);
         this.config = config;
         this.memory = memory;
         this.refusals = refusals;

@@ -40,6 +40,11 @@ final class FeedMemoryBudget {
         memory.give(bytes);
     }
 
+    /** Whether more than half is taken. */
+    boolean isShort() {
+        return taken.get() > max / 2;
+    }
+
     long usedBytes() {
         return taken.get();
     }

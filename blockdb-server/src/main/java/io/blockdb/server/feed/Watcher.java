@@ -387,9 +387,9 @@ final class Watcher implements EventSink.WriteCallback {
         return ending != null && !over ? Math.max(1, now - endingNanos) : 0;
     }
 
-    /** Nanoseconds for which the client has read nothing; 0: no write is in progress. */
+    /** Nanoseconds for which the client has read nothing; 0: no write is in progress, or the feed need not care. */
     synchronized long stalledNanos(long now) {
-        return writing > 0 ? Math.max(0, now - movedNanos) : 0;
+        return writing > 0 && (!sink.limitsStalls() || room.isShort()) ? Math.max(0, now - movedNanos) : 0;
     }
 
     /** Nanoseconds for which there has been nothing to send; 0: there is something. */

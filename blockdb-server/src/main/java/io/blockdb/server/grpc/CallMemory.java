@@ -58,6 +58,11 @@ final class CallMemory {
         return Math.min(Math.max(0, bytes - FREE), budget.largest());
     }
 
+    /** Whether the call takes any of the budget. */
+    synchronized boolean isCounted() {
+        return used > FREE;
+    }
+
     synchronized long used() {
         return used;
     }

@@ -184,7 +184,13 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
             }
             Entry entry = hit.entry().run();
             if (!query.fields().isEmpty()) {
-                shown.putAllFields(texts(query.select(entry.revision().value())));
+                Runnable endTurn = method.requests.awaitTurn();
+                try {
+                    shown.putAllFields(
+                            texts(query.selectBounded(entry.revision().value())));
+                } finally {
+                    endTurn.run();
+                }
             }
             return (detail == EntryDetail.KEY ? shown : shown.setEntry(GrpcMessages.entry(entry))).build();
         }

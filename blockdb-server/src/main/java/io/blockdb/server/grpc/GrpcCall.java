@@ -39,6 +39,14 @@ final class GrpcCall implements Stream.Listener {
     private static final int OTHER_MESSAGES = 4;
 
     private static final int STANDARD_LENGTH_MAX = 4 << 10;
+    private static final int SHORT_ANSWER = 512;
+
+    /** The slowest client that is kept reads so many bytes in each idle timeout. */
+    private static final int SLOWEST_READ = 64 << 10;
+
+    /** The most bytes that a client library takes ahead of its program. */
+    private static final int READ_AHEAD_MAX = 16 << 20;
+
     private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long STOPPING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -72,6 +80,9 @@ final class GrpcCall implements Stream.Listener {
 
     /** The call is over once its handler and its outbox have both ended. */
     private int running = 2;
+
+    /** The refusals of the memory budget at the last check of the timeouts. */
+    private long refusalsSeen;
 
     /**
      * A request.
@@ -254,14 +265,20 @@ final class GrpcCall implements Stream.Listener {
 
     /** Sets the only answer. It is sent with the status. */
     void reply(Message answer) {
-        memory.acquire(answer.getSerializedSize());
-        reply = GrpcFrames.of(answer);
+        reply = framed(answer);
+    }
+
+    /** A short answer is never refused, because it may say that a write is done. */
+    private byte[] framed(Message answer) {
+        if (answer.getSerializedSize() > SHORT_ANSWER) {
+            memory.acquire(answer.getSerializedSize());
+        }
+        return GrpcFrames.of(answer);
     }
 
     /** Sends an answer. The future completes once the connection has taken it. */
     CompletableFuture<Void> send(Message answer) {
-        memory.acquire(answer.getSerializedSize());
-        return send(ByteBuffer.wrap(GrpcFrames.of(answer)));
+        return send(ByteBuffer.wrap(framed(answer)));
     }
 
     /** As {@link #send(Message)}, for bytes of {@link GrpcFrames} that the caller has counted. */
@@ -348,6 +365,10 @@ final class GrpcCall implements Stream.Listener {
             if (last != null) {
                 writer.add(ByteBuffer.wrap(last), new CompletableFuture<>());
             }
+            // A client begins its next call when it has the status, which can be before this lane hears of that.
+            if (!isStream()) {
+                moveTo(server.countOther());
+            }
             writer.name(leader);
             writer.end(status);
             leave();
@@ -394,9 +415,11 @@ final class GrpcCall implements Stream.Listener {
             if (now - begun > allowedNanos) {
                 abort(timeoutFailure());
             }
-            if (writer.stalledNanos(now) > idle) {
-                writer.reset();
+            if (writer.stalledNanos(now) / (stopping ? 1 : timeoutsToRead()) > idle) {
+                status = explain(stallFailure(), repeatable);
+                writer.giveUp(status);
             }
+            refusalsSeen = server.memory.refusals();
             if (stopping && isStream()) {
                 StoreException cause = new StoreException(ErrorCode.UNAVAILABLE, "the server is stopping: call again");
                 if (duplex) {
@@ -414,6 +437,23 @@ final class GrpcCall implements Stream.Listener {
                 reader.fail(new IllegalArgumentException("the request arrived too slowly (limits.body_timeout)"));
             }
         });
+    }
+
+    /**
+     * How many idle timeouts a write may wait for the client. A library takes megabytes ahead, and asks for more only when
+     * its program has read much of them. Until then, a slow reader looks like one that has stopped. It
+     * gets no such patience if it holds memory that others lack.
+     */
+    private long timeoutsToRead() {
+        boolean inTheWay = memory.isCounted() && server.memory.refusals() != refusalsSeen;
+        return inTheWay ? 1 : 1 + Math.min(writer.bytes(), READ_AHEAD_MAX) / SLOWEST_READ;
+    }
+
+    private StoreException stallFailure() {
+        String message = "the client has read too little for too long (limits.idle_timeout)";
+        return method != null && method.access() == GrpcMethod.Access.WRITE
+                ? new StoreException(ErrorCode.OUTCOME_UNKNOWN, message + ": the outcome is unknown")
+                : new StoreException(ErrorCode.UNAVAILABLE, message + ": call again");
     }
 
     private RuntimeException timeoutFailure() {

@@ -42,6 +42,7 @@ final class GrpcResponseWriter {
     private boolean begun;
     private boolean writing;
     private long writingSince;
+    private boolean statusSent;
     private boolean over;
     private long bytes;
 
@@ -76,19 +77,19 @@ final class GrpcResponseWriter {
         flush();
     }
 
-    /** Sends the status at once. If the client is not reading, resets the call instead. */
+    /** Sends the status in place of the messages that are waiting. */
     void abort(GrpcStatus how) {
         if (status == null) {
             drop();
             end(how);
         } else if (writing) {
-            reset();
+            giveUp(how);
         }
     }
 
     /** Writes what was added, unless a write is in progress. */
     void flush() {
-        if (writing || over || (parts.isEmpty() && status == null)) {
+        if (writing || over || statusSent || (parts.isEmpty() && status == null)) {
             return;
         }
         writing = true;
@@ -97,15 +98,16 @@ final class GrpcResponseWriter {
         ByteBuffer data = joined(taken);
         int length = data.remaining();
         GrpcStatus last = parts.isEmpty() && (taken.isEmpty() || (!begun && fitsAtOnce(length))) ? status : null;
+        statusSent = last != null;
         bytes += length;
         connection.unsent += length;
         Callback done = Callback.from(
                 Invocable.InvocationType.NON_BLOCKING,
                 () -> {
                     connection.flush();
-                    connection.lane.execute(() -> written(taken, length, last != null, true));
+                    connection.lane.execute(() -> written(taken, length, true));
                 },
-                failure -> connection.lane.execute(() -> written(taken, length, last != null, false)));
+                failure -> connection.lane.execute(() -> written(taken, length, false)));
         DataFrame frame = taken.isEmpty() ? null : new DataFrame(stream.getId(), data, false);
         boolean first = !begun;
         begun = true;
@@ -175,10 +177,10 @@ final class GrpcResponseWriter {
                 stream.getId(), new MetaData(HttpVersion.HTTP_2, withStatus(HttpFields.build(1), last)), null, true);
     }
 
-    private void written(List<Part> taken, int length, boolean last, boolean succeeded) {
+    private void written(List<Part> taken, int length, boolean succeeded) {
         writing = false;
         connection.unsent -= length;
-        if (last || !succeeded) {
+        if (statusSent || !succeeded) {
             close();
         }
         for (Part part : taken) {
@@ -197,11 +199,24 @@ final class GrpcResponseWriter {
         }
     }
 
-    /** Gives up a client that does not read. The write in progress then fails. */
-    void reset() {
-        stream.reset(
-                new ResetFrame(stream.getId(), org.eclipse.jetty.http2.ErrorCode.CANCEL_STREAM_ERROR.code),
-                Callback.NOOP);
+    /**
+     * Gives up a client that does not read. The status overtakes the write in progress, which then fails. Jetty's stream
+     * takes one write at a time, so the status goes to its session.
+     */
+    void giveUp(GrpcStatus how) {
+        if (statusSent) {
+            reset(org.eclipse.jetty.http2.ErrorCode.CANCEL_STREAM_ERROR);
+            return;
+        }
+        status = how;
+        statusSent = true;
+        writingSince = System.nanoTime();
+        Callback sent = Callback.from(() -> reset(org.eclipse.jetty.http2.ErrorCode.NO_ERROR));
+        connection.write(() -> stream.getSession().frames(stream, List.of(trailers(how)), sent));
+    }
+
+    private void reset(org.eclipse.jetty.http2.ErrorCode why) {
+        stream.reset(new ResetFrame(stream.getId(), why.code), Callback.NOOP);
     }
 
     /** A client that is still sending is asked to stop, without an error, so that it reads the status. */
@@ -209,8 +224,7 @@ final class GrpcResponseWriter {
         over = true;
         drop();
         if (!stream.isClosed()) {
-            stream.reset(
-                    new ResetFrame(stream.getId(), org.eclipse.jetty.http2.ErrorCode.NO_ERROR.code), Callback.NOOP);
+            reset(org.eclipse.jetty.http2.ErrorCode.NO_ERROR);
         }
         closed.run();
     }

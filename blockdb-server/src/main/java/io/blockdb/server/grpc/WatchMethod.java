@@ -88,6 +88,11 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
         }
 
         @Override
+        public boolean limitsStalls() {
+            return true;
+        }
+
+        @Override
         public void abort() {
             call.abort(new StoreException(ErrorCode.BUSY, "the client does not read: watch again with last_event_id"));
         }

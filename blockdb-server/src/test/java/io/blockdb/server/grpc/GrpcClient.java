@@ -37,8 +37,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
 
 /** Calls a server with grpc-java. The type of a request names its method. */
-final class GrpcClient implements AutoCloseable {
-    static final String SERVICE = "blockdb.v1.BlockDbService/";
+public final class GrpcClient implements AutoCloseable {
+    public static final String SERVICE = "blockdb.v1.BlockDbService/";
 
     private static final long PATIENCE_SECONDS = 180;
 
@@ -63,7 +63,7 @@ final class GrpcClient implements AutoCloseable {
     private final String authorization;
     private final CallOptions options;
 
-    GrpcClient(int port) {
+    public GrpcClient(int port) {
         this(port, InsecureChannelCredentials.create());
     }
 
@@ -89,7 +89,7 @@ final class GrpcClient implements AutoCloseable {
         return new GrpcClient(channel, credentials, options);
     }
 
-    GrpcClient with(CallOptions others) {
+    public GrpcClient with(CallOptions others) {
         return new GrpcClient(channel, authorization, others);
     }
 
@@ -162,7 +162,7 @@ final class GrpcClient implements AutoCloseable {
                 .end();
     }
 
-    <A> Exchange<A> open(String method, Parser<A> answers) {
+    public <A> Exchange<A> open(String method, Parser<A> answers) {
         Exchange<A> exchange = new Exchange<>(
                 channel.newCall(
                         io.grpc.MethodDescriptor.newBuilder(BYTES, BYTES)
@@ -185,7 +185,7 @@ final class GrpcClient implements AutoCloseable {
     }
 
     /** A call in progress. It reads an answer only when the test asks for one. */
-    static final class Exchange<A> extends ClientCall.Listener<byte[]> implements AutoCloseable {
+    public static final class Exchange<A> extends ClientCall.Listener<byte[]> implements AutoCloseable {
         private final ClientCall<byte[], byte[]> call;
         private final Parser<A> parser;
         private final BlockingQueue<Object> events = new LinkedBlockingQueue<>();
@@ -200,18 +200,18 @@ final class GrpcClient implements AutoCloseable {
             return send(request.build().toByteArray());
         }
 
-        Exchange<A> send(byte[] request) {
+        public Exchange<A> send(byte[] request) {
             call.sendMessage(request);
             return this;
         }
 
-        Exchange<A> end() {
+        public Exchange<A> end() {
             call.halfClose();
             return this;
         }
 
         /** The next answer, or null if the call has ended well. */
-        A next() {
+        public A next() {
             try {
                 call.request(1);
                 Object event = events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);

@@ -107,12 +107,29 @@ final class GrpcLimitsTest {
 
             assertTrue(refusal(Code.UNAVAILABLE, writes::next).getRetrySafe());
             assertTrue(refusal(Code.INVALID_ARGUMENT, put::next).getMessage().contains("limits.body_timeout"));
-            await("the scan has ended", () -> inFlight(server.port(), 0));
-            assertEquals(
-                    Code.CANCELLED,
-                    assertThrows(StatusRuntimeException.class, scan::rest)
-                            .getStatus()
-                            .getCode());
+
+            try (MemoryBudget.Account others = server.memory.forRequest()) {
+                await(
+                        "the scan gives way",
+                        () -> !others.tryTake(server.memory.max() + 1) && inFlight(server.port(), 0));
+            }
+            assertTrue(refusal(Code.UNAVAILABLE, scan::rest).getMessage().contains("limits.idle_timeout"));
+        }
+    }
+
+    @Test
+    void anAnswerToAWriteIsNeverRefused() throws Exception {
+        try (TrialServer server = new TrialServer(directory, Map.of());
+                GrpcClient client = new GrpcClient(server.port());
+                MemoryBudget.Account others = server.memory.forRequest()) {
+            Exchange<PutResponse> put;
+            try (Transaction holder = server.node().database().begin()) {
+                assertNull(holder.getForUpdate(TableName.DEFAULT, "k".getBytes(UTF_8)));
+                put = client.start(put("", "k", "v".repeat(100_000)), PutResponse.parser());
+                await("the put waits", () -> server.node().store().lockWaits() > 0);
+                others.take(server.memory.max() - server.memory.taken(), "others");
+            }
+            assertTrue(put.next().hasCommit());
         }
     }
 

@@ -63,6 +63,7 @@
     <blockdb.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</blockdb.skipped>
 
     <archunit.version>1.5.0</archunit.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <chronicle-bytes.version>2026.4</chronicle-bytes.version>
     <errorprone.version>2.42.0</errorprone.version>
     <grpc.version>1.85.1</grpc.version>
@@ -259,6 +260,11 @@
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-registry-prometheus</artifactId>
         <version>${micrometer.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>org.tomlj</groupId>
@@ -748,8 +754,8 @@
                         <exclude>commons-logging:*</exclude>
                         <exclude>log4j:*</exclude>
                         <exclude>org.apache.logging.log4j:*</exclude>
-                        <!-- The JDK does TLS and signatures. -->
-                        <exclude>org.bouncycastle:*</exclude>
+                        <!-- The JDK does TLS, and checks signatures. -->
+                        <exclude>org.bouncycastle:bctls-jdk18on</exclude>
                         <exclude>org.conscrypt:*</exclude>
                         <!-- Cut from Javalin; it brings CDI, JNDI and ASM. -->
                         <exclude>org.eclipse.jetty.ee10:jetty-ee10-annotations</exclude>

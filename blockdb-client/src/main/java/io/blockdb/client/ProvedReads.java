@@ -6,6 +6,7 @@ import io.blockdb.client.trust.StateRead;
 import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.StateQuestion;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -34,7 +35,15 @@ public final class ProvedReads {
         return one(StateQuestion.key(key.tableName(), key.bytes()));
     }
 
-    /** Like {@link #get}, for the state after the block of the given height. */
+    /**
+     * Like {@link #get(Key)}, but it may miss the writes of the last {@code age}, also those of this client. So it seldom
+     * waits for a new root while the table is written to.
+     */
+    public Optional<ProvedRevision> get(Key key, Duration age) {
+        return trusted.agedReads().get(key.tableName(), key.bytes(), age, clock.instant());
+    }
+
+    /** Like {@link #get(Key)}, for the state after the block of the given height. */
     public Optional<ProvedRevision> getAt(Key key, long height) {
         return one(StateQuestion.key(key.tableName(), key.bytes()).at(height + 1));
     }

@@ -1,6 +1,7 @@
 package io.blockdb.client;
 
 import io.blockdb.base.Internal;
+import io.blockdb.client.trust.KnownPrefixes;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ConsistencyProof;
@@ -34,6 +35,7 @@ public final class TrustedLedger {
     private final CheckpointVerifier keys;
     private final CheckpointStore store;
     private final Source source;
+    private final KnownPrefixes prefixes;
 
     /** Supplies checkpoints and the proofs between them. */
     public interface Source {
@@ -52,9 +54,24 @@ public final class TrustedLedger {
      * @param store keeps the newest checkpoint that was trusted
      */
     public TrustedLedger(CheckpointVerifier keys, CheckpointStore store, Source source) {
+        this(keys, store, source, new KnownPrefixes());
+    }
+
+    private TrustedLedger(CheckpointVerifier keys, CheckpointStore store, Source source, KnownPrefixes prefixes) {
+        this.prefixes = prefixes;
         this.keys = keys;
         this.store = store;
         this.source = source;
+    }
+
+    /**
+     * The same view, which shares its consistency proofs with other views of the ledger.
+     *
+     * @hidden
+     */
+    @Internal
+    public TrustedLedger sharing(KnownPrefixes shared) {
+        return new TrustedLedger(keys, store, source, shared);
     }
 
     /** The ledger to which the keys belong. */
@@ -149,6 +166,15 @@ public final class TrustedLedger {
     @Internal
     public void trust(Checkpoint received, @Nullable Checkpoint before) {
         checkSignatures(received, received::note);
+        Checkpoint remembered = remembered();
+        if (remembered != null && remembered.treeSize() == received.treeSize()) {
+            checkRoots(remembered, received);
+        } else {
+            prefixes.inTurn(() -> join(received, before));
+        }
+    }
+
+    private void join(Checkpoint received, @Nullable Checkpoint before) {
         Checkpoint remembered;
         do {
             remembered = remembered();
@@ -204,6 +230,9 @@ public final class TrustedLedger {
         boolean grew = remembered.treeSize() < received.treeSize();
         Checkpoint older = grew ? remembered : received;
         Checkpoint newer = grew ? received : remembered;
+        if (prefixes.contains(older, newer)) {
+            return;
+        }
         @Nullable GrowthProof proof;
         try {
             proof = older.treeSize() == 0
@@ -225,6 +254,7 @@ public final class TrustedLedger {
         } catch (ProofException e) {
             throw conflict(LedgerConflictException.Kind.PROOF_FAILS, remembered, received, proof, e);
         }
+        prefixes.add(older, newer);
     }
 
     private LedgerConflictException conflict(

@@ -1,6 +1,7 @@
 package io.blockdb.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +12,7 @@ import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.server.Server;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +97,26 @@ class ProvedReadsTest {
 
     private static String with(StateProof proof, List<StateProof.Entry> entries) {
         return new StateProof(proof.receipt(), null, proof.runs(), entries).toJson();
+    }
+
+    @Test
+    void aGetThatAcceptsAnAgeIsNoOlderThanTheLastOneOfThePresent() throws Exception {
+        client.createTable(new Table("aged", Table.Policy.VERSIONED, false));
+        client.setProved("aged", true);
+        Key key = Key.of("aged", "k");
+        Duration day = Duration.ofDays(1);
+        client.put(key, "1");
+        String old = proof("key/k?table=aged").toJson();
+        client.put(key, "2");
+        assertArrayEquals(
+                "2".getBytes(UTF_8), client.proved().get(key, day).orElseThrow().value());
+        client.put(key, "3");
+        assertArrayEquals(
+                "2".getBytes(UTF_8), client.proved().get(key, day).orElseThrow().value());
+        assertArrayEquals(
+                "3".getBytes(UTF_8),
+                client.proved().get(key, Duration.ZERO).orElseThrow().value());
+        refused(old, () -> client.proved().get(key, day));
     }
 
     @Test

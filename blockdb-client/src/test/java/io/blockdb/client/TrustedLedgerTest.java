@@ -31,6 +31,7 @@ class TrustedLedgerTest {
     private byte[] leaves = history(0);
     private Checkpoint shown;
     private long askedAtLeast = -1;
+    private int growthProofs;
 
     private final TrustedLedger ledger = new TrustedLedger(
             new CheckpointVerifier(List.of(Signer.of(ONE.verifierKey(ORIGIN)), Signer.of(TWO.verifierKey(ORIGIN))), 2),
@@ -44,6 +45,7 @@ class TrustedLedgerTest {
 
                 @Override
                 public GrowthProof growth(long from, long to) {
+                    growthProofs++;
                     return new GrowthProof(ConsistencyProof.build(leaves, (int) from, (int) to), null);
                 }
             });
@@ -81,6 +83,28 @@ class TrustedLedgerTest {
             assertEquals(next, store.load());
         }
         assertEquals(8, askedAtLeast);
+    }
+
+    @Test
+    void aCheckpointThatWasOvertakenNeedsNoSecondProof() {
+        List.of(3, 5, 8).forEach(size -> ledger.trust(show(size), null));
+        List.of(5, 3, 8).forEach(size -> ledger.trust(show(size), null));
+        assertEquals(2, growthProofs);
+        assertThrows(StaleCheckpointException.class, () -> ledger.trust(show(5), show(8)));
+        assertThrows(LedgerConflictException.class, () -> ledger.trust(signed(history(1), 5, ONE, TWO), null));
+    }
+
+    /** Another program shares the store. What was a prefix of the old checkpoint need not be one of its checkpoint. */
+    @Test
+    void proofsCountOnlyForTheCheckpointThatTheyLeadTo() throws IOException {
+        Checkpoint old = show(3);
+        ledger.trust(old, null);
+        ledger.trust(show(5), null);
+        leaves = history(1);
+        store.replace(store.load(), show(8));
+        assertThrows(LedgerConflictException.class, () -> ledger.trust(old, null));
+        ledger.trust(show(9), null);
+        assertThrows(LedgerConflictException.class, () -> ledger.trust(old, null));
     }
 
     @Test

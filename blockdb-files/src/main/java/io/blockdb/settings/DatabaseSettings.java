@@ -98,6 +98,11 @@ public final class DatabaseSettings {
     public static final Setting<Boolean> CHECKPOINT_AT_CLOSE = TABLE.declare(
                     "checkpoint_at_close", TRUE_OR_FALSE, "true")
             .help("Whether the server signs a checkpoint when it stops.");
+    public static final Setting<Duration> ROOT_PAUSE = TABLE.declare(
+                    "root_pause", time(Duration.ZERO, Duration.ofSeconds(10), Duration.ofMillis(1)), "200")
+            .help(
+                    "Least milliseconds between two roots of a proved table. A proof right after a write waits up to this long.",
+                    "Every root stays in the ledger.");
     public static final Setting<Long> SCRUB_BYTES_PER_SECOND = TABLE.declare(
                     "scrub_bytes_per_second", size(0, TB), "0B")
             .help("Rate at which the database is continuously verified in the background. \"0B\" turns it off.");
@@ -165,6 +170,7 @@ public final class DatabaseSettings {
                 .withAnchorPath(values.get(ANCHOR_PATH).orElse(null))
                 .withCheckpointIntervalMillis(values.get(CHECKPOINT_INTERVAL).toMillis())
                 .withCheckpointAtClose(values.get(CHECKPOINT_AT_CLOSE))
+                .withRootPauseMillis(values.get(ROOT_PAUSE).toMillis())
                 .withScrubBytesPerSecond(values.get(SCRUB_BYTES_PER_SECOND))
                 .withBackgroundErasure(values.get(BACKGROUND_ERASURE));
     }

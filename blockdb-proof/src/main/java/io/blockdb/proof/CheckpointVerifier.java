@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * Checks the signatures of checkpoints against a set of trusted signers, each with one or more verifier keys, and a
@@ -16,7 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Threading: any thread.
  */
 public final class CheckpointVerifier {
-    private static final int VALID_MAX = 32;
+    private static final int VALID_MAX = 256;
+    private static final int LOCKS = 16;
 
     private final Origin origin;
     private final List<Signer> signers;
@@ -24,6 +26,9 @@ public final class CheckpointVerifier {
 
     /** The last valid notes, with their signers. Many proofs share a note, and a signature costs more than the rest. */
     private final Map<Checkpoint, List<VerifierKey>> valid = new ConcurrentHashMap<>();
+
+    /** Threads that get the same note at once wait for one check. */
+    private final List<Object> locks = Stream.generate(Object::new).limit(LOCKS).toList();
 
     /**
      * Creates a verifier for a set of signers.
@@ -89,14 +94,20 @@ public final class CheckpointVerifier {
 
     private List<VerifierKey> signed(Checkpoint checkpoint) throws ProofException {
         List<VerifierKey> keys = valid.get(checkpoint);
-        if (keys == null) {
-            keys = checkSignatures(checkpoint);
-            if (valid.size() >= VALID_MAX) {
-                valid.clear();
-            }
-            valid.put(checkpoint, keys);
+        if (keys != null) {
+            return keys;
         }
-        return keys;
+        synchronized (locks.get(Math.floorMod(checkpoint.hashCode(), locks.size()))) {
+            keys = valid.get(checkpoint);
+            if (keys == null) {
+                keys = checkSignatures(checkpoint);
+                if (valid.size() >= VALID_MAX) {
+                    valid.clear();
+                }
+                valid.put(checkpoint, keys);
+            }
+            return keys;
+        }
     }
 
     private List<VerifierKey> checkSignatures(Checkpoint checkpoint) throws ProofException {

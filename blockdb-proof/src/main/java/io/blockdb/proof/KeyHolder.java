@@ -35,6 +35,13 @@ public interface KeyHolder {
      * @throws IOException also if the public key or the signature is invalid
      */
     static byte[] signChecked(KeyHolder holder, byte[] publicKey, byte[] message) throws IOException {
+        if (holder instanceof SigningKey own) {
+            byte[] signature = own.sign(publicKey, message);
+            if (!own.verifies(message, signature)) {
+                throw new IOException("a signature that was just made is invalid: check this machine's memory");
+            }
+            return signature;
+        }
         String problem = publicKey.length == Ed25519.KEY_LENGTH
                 ? Ed25519.problem(publicKey)
                 : "public key has " + publicKey.length + " bytes, not " + Ed25519.KEY_LENGTH;

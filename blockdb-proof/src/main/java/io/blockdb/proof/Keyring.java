@@ -1,5 +1,6 @@
 package io.blockdb.proof;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -46,6 +47,16 @@ public final class Keyring {
                 .filter(keys -> !keys.isEmpty())
                 .map(Signer::new)
                 .toList();
+    }
+
+    /**
+     * How many signers must have signed a checkpoint.
+     *
+     * @hidden
+     */
+    @Internal
+    public int threshold() {
+        return threshold;
     }
 
     /** The ledgers, in the order of their first keys. */

@@ -1,9 +1,13 @@
 package io.blockdb.proof;
 
+import io.blockdb.base.Internal;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.ServiceLoader;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A private key of a ledger: Ed25519, 32 bytes, from which the public key is derived (RFC 8032, 5.1.5). It is stored as
@@ -21,8 +25,36 @@ public final class SigningKey implements KeyHolder {
     private static final String PEM_BEGIN = "-----BEGIN PRIVATE KEY-----";
     private static final String PEM_END = "-----END PRIVATE KEY-----";
 
+    /** Loading an {@link Accelerator} takes about as long as this many signatures of the JDK. */
+    private static final int SLOW_SIGNATURES = 200;
+
+    private static final AtomicLong SIGNATURES = new AtomicLong();
+
     private final byte[] seed;
     private final byte[] publicKey;
+
+    /**
+     * An Ed25519 that signs faster than that of the JDK. The server offers one as a service. It checks only the signatures
+     * that it has just made; verifiers always use the JDK.
+     *
+     * @hidden
+     */
+    @Internal
+    public interface Accelerator {
+        /** Returns the signature of RFC 8032, 5.1.6. */
+        byte[] sign(byte[] seed, byte[] publicKey, byte[] message);
+
+        /** Whether a signature is valid. */
+        boolean verifies(byte[] publicKey, byte[] message, byte[] signature);
+    }
+
+    /** Looks for the service when it is first used. */
+    private static final class Offered {
+        static final @Nullable Accelerator ACCELERATOR = ServiceLoader.load(
+                        Accelerator.class, SigningKey.class.getClassLoader())
+                .findFirst()
+                .orElse(null);
+    }
 
     private SigningKey(byte[] ownedSeed) {
         this.seed = ownedSeed;
@@ -97,7 +129,21 @@ public final class SigningKey implements KeyHolder {
 
     /** Signs a message; returns 64 bytes (RFC 8032, 5.1.6). */
     byte[] sign(byte[] message) {
-        return Ed25519.sign(seed, message);
+        SIGNATURES.incrementAndGet();
+        Accelerator fast = accelerator();
+        return fast == null ? Ed25519.sign(seed, message) : fast.sign(seed, publicKey, message);
+    }
+
+    private static @Nullable Accelerator accelerator() {
+        return SIGNATURES.get() > SLOW_SIGNATURES ? Offered.ACCELERATOR : null;
+    }
+
+    /** Whether a signature of this key is valid. A bit may have flipped while it was made. */
+    boolean verifies(byte[] message, byte[] signature) {
+        Accelerator fast = accelerator();
+        return fast == null
+                ? Ed25519.verifies(publicKey, message, signature)
+                : fast.verifies(publicKey, message, signature);
     }
 
     @Override

@@ -50,6 +50,7 @@ public final class RaftMember implements AutoCloseable {
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final PeerDirectory peerDirectory;
+    private final QuorumSigner signer;
     private final Membership membership;
     private final FastFailover failover;
     private final RulesVersionGate gate;
@@ -86,6 +87,7 @@ public final class RaftMember implements AutoCloseable {
         this.channels = new MemberChannels(host.channels, shard);
         this.peerDirectory = new PeerDirectory(
                 group, channels, workers, options.environment().clock(), this::info, host::recordPeer);
+        this.signer = new QuorumSigner(group, channels, peerDirectory);
         this.divergenceDetector = new DivergenceDetector(
                 group, channels, peerDirectory, workers, this::engine, this::applied, this::onDiverged);
         this.gate = new RulesVersionGate(
@@ -449,12 +451,13 @@ public final class RaftMember implements AutoCloseable {
      * @throws io.blockdb.db.CannotSignException if a majority cannot sign
      */
     public Checkpoint cosignedCheckpoint() throws IOException {
-        return cosigned(database().cosign(database().checkpoint()));
+        BlockDb db = database();
+        return signer.covering(db.snapshot().height() + 1, () -> db.cosign(db.checkpoint()));
     }
 
     /** As {@link #cosignedCheckpoint}, for a checkpoint that this member has signed. */
     public Checkpoint cosigned(Checkpoint own) throws IOException {
-        return new QuorumSigner(group, channels, peerDirectory).collect(own);
+        return signer.collect(own);
     }
 
     /** Completes once this member has applied everything that was committed anywhere before the call. */

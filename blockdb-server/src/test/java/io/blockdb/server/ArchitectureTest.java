@@ -88,7 +88,14 @@ class ArchitectureTest {
             Map.entry(".http", List.of("io.javalin..", "org.eclipse.jetty..", "jakarta.servlet..", "kotlin..", JSON)),
             Map.entry(".http.json", List.of("com.fasterxml.jackson..")),
             Map.entry(".transactions", List.of("io.blockdb.locks")),
-            Map.entry(".ledgers", List.of(JSON_NAMES, "io.blockdb.ledger", "io.blockdb.raft..", "io.blockdb.shards")),
+            Map.entry(
+                    ".ledgers",
+                    List.of(
+                            JSON_NAMES,
+                            "org.bouncycastle.math.ec.rfc8032",
+                            "io.blockdb.ledger",
+                            "io.blockdb.raft..",
+                            "io.blockdb.shards")),
             Map.entry(".anchors", List.of("io.blockdb.io")),
             Map.entry(".feed", List.of(JSON, "io.blockdb.ledger", "io.blockdb.raft..", "io.blockdb.shards")),
             Map.entry(".metrics", List.of("com.sun.management..", "io.micrometer..", "io.prometheus.metrics..", JSON)),

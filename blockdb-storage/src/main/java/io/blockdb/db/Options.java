@@ -45,6 +45,7 @@ public final class Options implements Cloneable {
     private @Nullable Path anchorPath = null;
     private long checkpointIntervalMillis = 60_000;
     private boolean checkpointAtClose = true;
+    private long rootPauseMillis = 200;
     private Timings timings = Timings.off();
     private @Nullable Resources resources = null;
     private BooleanSupplier openingCancelled = () -> false;
@@ -96,6 +97,7 @@ public final class Options implements Cloneable {
                 checkpointIntervalMillis >= 0 && checkpointIntervalMillis <= CHECKPOINT_INTERVAL_MILLIS_MAX,
                 "checkpoint_interval must be 0 to 365 days",
                 checkpointIntervalMillis);
+        require(rootPauseMillis >= 0 && rootPauseMillis <= 10_000, "root_pause must be 0 to 10 s", rootPauseMillis);
         return this;
     }
 
@@ -392,6 +394,21 @@ public final class Options implements Cloneable {
         return copy.checked();
     }
 
+    /**
+     * The least milliseconds between two roots of a proved table. A proof of the present waits up to this long if the table
+     * has just changed. Every root stays in the ledger.
+     */
+    public long rootPauseMillis() {
+        return rootPauseMillis;
+    }
+
+    /** A copy with {@link #rootPauseMillis} set. */
+    public Options withRootPauseMillis(long value) {
+        Options copy = copy();
+        copy.rootPauseMillis = value;
+        return copy.checked();
+    }
+
     /** Whether closing the database signs a checkpoint of the new writes, if that does not take long. */
     public boolean checkpointAtClose() {
         return checkpointAtClose;
@@ -502,6 +519,7 @@ public final class Options implements Cloneable {
                 + ", anchorPath=" + anchorPath
                 + ", checkpointIntervalMillis=" + checkpointIntervalMillis
                 + ", checkpointAtClose=" + checkpointAtClose
+                + ", rootPauseMillis=" + rootPauseMillis
                 + "]";
     }
 }

@@ -61,7 +61,7 @@ public final class ProvedTables {
 
     /**
      * Proves one page of the answer to a question. Unless the question names a number of blocks, the answer covers
-     * every write completed before this call. That takes up to a second if the table has just changed. A question with
+     * every write completed before this call. That takes up to {@link Options#rootPauseMillis} if the table has just changed. A question with
      * {@link StateQuestion#atLeast(long)} is content with an older state.
      *
      * @param limit the most keys of a list, deleted ones included, or the most revisions of a history: 1 to {@link

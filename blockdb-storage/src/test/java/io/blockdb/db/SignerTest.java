@@ -15,6 +15,7 @@ import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -209,6 +210,30 @@ class SignerTest {
             assertNotNull(db.stats().signingProblem());
         } finally {
             service.gate.complete(false);
+        }
+    }
+
+    @Test
+    void requestsThatWaitShareOneSignature() throws Exception {
+        try (BlockDb db = open(outside)) {
+            db.checkpoint();
+            int calls = service.calls.get();
+            service.gate = new CompletableFuture<>();
+            List<FutureTask<Checkpoint>> requests = new ArrayList<>();
+            try {
+                for (int i = 0; i < 5; i++) {
+                    put(db);
+                    requests.add(new FutureTask<>(db::checkpoint));
+                    Thread thread = new Thread(requests.get(i));
+                    thread.start();
+                    await(() -> thread.getState().name().endsWith("WAITING") && service.calls.get() > calls);
+                }
+            } finally {
+                service.gate.complete(true);
+            }
+            for (FutureTask<Checkpoint> request : requests.subList(1, requests.size())) {
+                assertEquals(db.snapshot().height() + 1, request.get().treeSize());
+            }
         }
     }
 

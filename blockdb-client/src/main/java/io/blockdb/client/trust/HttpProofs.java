@@ -95,6 +95,11 @@ public record HttpProofs(Sender sender, boolean cosigns) implements ProofSource 
     }
 
     @Override
+    public StateProof anyState(LedgerId ledger, StateQuestion question) {
+        return sender.call(of(ledger).state(question, ProvedTables.LIMIT_MAX, question.atLeast()));
+    }
+
+    @Override
     public @Nullable MomentProof moment(TableName table, AsOf asOf) {
         return sender.call(of(null).moment(table, at(asOf)).orEmptyIf(ApiProblem::isUnknownRoute))
                 .orElse(null);

@@ -64,6 +64,11 @@ public interface ProofSource {
     /** One page of a proof of state. */
     StateProof state(LedgerId ledger, StateQuestion question);
 
+    /** Like {@link #state}, for any state that has {@link StateQuestion#atLeast()} blocks. It need not wait for a root. */
+    default StateProof anyState(LedgerId ledger, StateQuestion question) {
+        return state(ledger, question);
+    }
+
     /** The heights of a moment, with their evidence; null if the source is of a release that has none. */
     @Nullable
     MomentProof moment(TableName table, AsOf asOf);

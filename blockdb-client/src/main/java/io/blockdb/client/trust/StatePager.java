@@ -28,6 +28,7 @@ public final class StatePager implements Iterator<ProvedPage> {
     private final Deque<LedgerId> ledgers;
     private final Map<LedgerId, StateQuestion> questions = new HashMap<>();
     private final StatePages pages;
+    private final boolean aged;
     private @Nullable StateQuestion next;
 
     /**
@@ -36,18 +37,22 @@ public final class StatePager implements Iterator<ProvedPage> {
      * @throws IllegalArgumentException if the question has one number of blocks for several ledgers
      */
     public StatePager(TrustedDatabase trusted, StateQuestion question) {
-        this(trusted, question, Map.of());
+        this(trusted, question, Map.of(), false);
     }
 
-    /** @param heights the last block of each ledger; empty if the question decides */
-    StatePager(TrustedDatabase trusted, StateQuestion question, Map<LedgerId, Long> heights) {
+    /**
+     * @param heights the last block of each ledger; empty if the question decides
+     * @param aged whether {@link StateQuestion#atLeast()} replaces the floor, and any state with so many blocks will do
+     */
+    StatePager(TrustedDatabase trusted, StateQuestion question, Map<LedgerId, Long> heights, boolean aged) {
+        this.aged = aged;
         this.trusted = trusted;
         this.question = question;
         this.ledgers = new ArrayDeque<>(trusted.ledgersOf(question));
         if (question.at().isPresent() && ledgers.size() > 1) {
             throw new IllegalArgumentException("each shard has its own blocks, so a list of all cannot be at one");
         }
-        if (heights.isEmpty() && question.at().isEmpty()) {
+        if (heights.isEmpty() && question.at().isEmpty() && !aged) {
             trusted.learnBlocksOfParts();
         }
         for (LedgerId id : ledgers) {
@@ -56,7 +61,7 @@ public final class StatePager implements Iterator<ProvedPage> {
                     id,
                     height != null
                             ? question.at(height + 1)
-                            : question.at().isPresent()
+                            : question.at().isPresent() || aged
                                     ? question
                                     : question.atLeast(Math.max(question.atLeast(), trusted.floor(id))));
         }
@@ -87,7 +92,7 @@ public final class StatePager implements Iterator<ProvedPage> {
 
     private StateProof fetch(ProofSource from, LedgerId id, StateQuestion asked) {
         try {
-            return from.state(id, asked);
+            return aged ? from.anyState(id, asked) : from.state(id, asked);
         } catch (IllegalArgumentException e) {
             // A directory that was set back lacks the blocks of the floor. That is no mistake of the caller.
             trusted.present(id);

@@ -44,6 +44,17 @@ public final class StateRead extends CheckedRead {
      */
     public StateRead(
             TrustedDatabase trusted, StateQuestion question, AsOf asked, Instant now, @Nullable Consumer<String> file) {
+        this(trusted, question, asked, now, file, false);
+    }
+
+    /** @param aged as for {@link StatePager} */
+    StateRead(
+            TrustedDatabase trusted,
+            StateQuestion question,
+            AsOf asked,
+            Instant now,
+            @Nullable Consumer<String> file,
+            boolean aged) {
         super(trusted, question, now);
         this.file = file;
         this.late = new LateRows(question);
@@ -51,7 +62,7 @@ public final class StateRead extends CheckedRead {
         if (fixed && !asked.equals(AsOf.NOW)) {
             throw new IllegalArgumentException("the question names its blocks or its page, so it takes no AsOf");
         }
-        if (!fixed && asked.equals(AsOf.NOW)) {
+        if (!fixed && !aged && asked.equals(AsOf.NOW)) {
             trusted.learnBlocksOfParts();
         }
         ReadMoment moment = new ReadMoment(trusted, question, asked, findings, !fixed);
@@ -60,7 +71,7 @@ public final class StateRead extends CheckedRead {
                     "the server cannot name the transactions that end after this cut: upgrade the server", "", null);
         }
         moment.late().forEach(this::fetchLate);
-        this.pages = new StatePager(trusted, question, moment.heights());
+        this.pages = new StatePager(trusted, question, moment.heights(), aged);
         findings.leavesOpen(Caveat.LATER_BLOCKS);
         findings.leavesOpen(Caveat.ROOT);
     }

@@ -63,6 +63,10 @@ public final class TrustedDatabase {
     /** For each ledger, the number of blocks after this program's newest write. */
     private final Map<LedgerId, Long> written = new ConcurrentHashMap<>();
 
+    private final Map<LedgerId, KnownPrefixes> prefixes = new ConcurrentHashMap<>();
+
+    private final AgedReads aged = new AgedReads(this);
+
     /** The newest transactions, oldest first, until {@link #written} has the blocks of their parts. Guards itself. */
     private final Deque<String> spanning = new ArrayDeque<>();
 
@@ -83,6 +87,11 @@ public final class TrustedDatabase {
         this.first = first;
         this.others = others;
         this.source = source;
+    }
+
+    /** The proved gets that accept a state of some age. */
+    public AgedReads agedReads() {
+        return aged;
     }
 
     ProofSource source() {
@@ -186,7 +195,8 @@ public final class TrustedDatabase {
     private TrustedLedger ledger(LedgerId id, ProofSource from) {
         LedgerId named = named(id);
         return new TrustedLedger(
-                verifier(keys(), id), named == null ? first : others.apply(id), checkpoints(from, named));
+                        verifier(keys(), id), named == null ? first : others.apply(id), checkpoints(from, named))
+                .sharing(prefixes.computeIfAbsent(id, unused -> new KnownPrefixes()));
     }
 
     private static TrustedLedger.Source checkpoints(ProofSource from, @Nullable LedgerId ledger) {
@@ -205,6 +215,9 @@ public final class TrustedDatabase {
 
     /** The member that answers signs alone, perhaps with a key that is not trusted. If that is too little, all are asked. */
     <T extends @Nullable Object> T cosignedIfNeeded(Function<ProofSource, T> proof) {
+        if (given.threshold() > 1) {
+            return proof.apply(source.cosigned());
+        }
         try {
             return proof.apply(source);
         } catch (UnprovedException e) {

@@ -71,6 +71,11 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
 
     /** One page of a proof of state. Without {@link StateQuestion#at()} it asks for the present. */
     public ApiCall<StateProof> state(StateQuestion question, int limit) {
+        return state(question, limit, 0);
+    }
+
+    /** Like {@link #state(StateQuestion, int)}. If {@code atLeast} is not 0, any state with so many blocks will do. */
+    public ApiCall<StateProof> state(StateQuestion question, int limit, long atLeast) {
         TableName table = question.table();
         ApiRequest request = switch (question.kind()) {
             case KEY -> ApiRequest.get("/api/v1/state/key").key(table, question.key());
@@ -87,6 +92,7 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
                         .with("limit", limit);
         };
         request.with("at", question.at().isPresent() ? question.at().getAsLong() : null);
+        request.with("at_least", atLeast == 0 ? null : atLeast);
         return signed(request.with("cursor", question.cursor()), StateProof::parse);
     }
 

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One proved table: writes its roots, confirms them, and answers questions. A root is written only for a table that has
- * changed, and at most once a second. So asking does not make an idle ledger grow.
+ * changed, and at most once in {@link Options#rootPauseMillis}. So asking does not make an idle ledger grow.
  *
  * <p>Threading: any thread. One at a time builds; proofs from the last confirmation do not wait for it.
  */
@@ -45,7 +45,6 @@ final class TableProver {
     /** If the runs lack more entries, a request does not wait for them. */
     private static final long WAITED_ENTRIES_MAX = 500_000;
 
-    private static final long ROOT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long PATIENCE_SECONDS = 10;
 
     /** How often a request looks for a root that is new enough. Another member's may come before its own. */
@@ -57,6 +56,7 @@ final class TableProver {
     private final SystemTableWriter writes;
     private final Environment.Clock clock;
     private final long intervalNanos;
+    private final long pauseNanos;
     private final RunMerger merger;
     private final ReentrantLock lock = new ReentrantLock(true);
 
@@ -91,6 +91,7 @@ final class TableProver {
         this.writes = writes;
         this.clock = options.environment().clock();
         this.intervalNanos = TimeUnit.MILLISECONDS.toNanos(options.checkpointIntervalMillis());
+        this.pauseNanos = TimeUnit.MILLISECONDS.toNanos(options.rootPauseMillis());
         this.merger = entries.merges();
         this.runs = new TableRuns(state, files, entries);
         this.roots = new StateRootChecker(state, table, runs);
@@ -184,7 +185,7 @@ final class TableProver {
     }
 
     private long nanosUntilNextRoot() {
-        return rootSeen ? Math.min(ROOT_PAUSE_NANOS, rootSeenAt + ROOT_PAUSE_NANOS - clock.nanos()) : 0;
+        return rootSeen ? Math.min(pauseNanos, rootSeenAt + pauseNanos - clock.nanos()) : 0;
     }
 
     /** Writes the present root, unless another member writes one first. */

@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <li>Sign the tree, write the anchor, and only then return the checkpoint. Each tree size is signed once.
  * </ol>
  *
+ * <p>Callers that wait share these steps: the first one signs all that was written by then.
+ *
  * <p>Threading: any thread.
  */
 final class Checkpointer {
@@ -61,8 +63,8 @@ final class Checkpointer {
      * @param entries number of entries in its blocks
      */
     record SignedCheckpoint(Checkpoint checkpoint, long entries) {
-        boolean covers(LedgerPoint end) {
-            return checkpoint.treeSize() >= end.blocks();
+        boolean covers(long blocks) {
+            return checkpoint.treeSize() >= blocks;
         }
     }
 
@@ -185,13 +187,7 @@ final class Checkpointer {
      * @throws IOException if the blocks cannot be read or are damaged, or if the anchor cannot be written
      */
     Checkpoint checkpoint() throws IOException {
-        LedgerPoint end = requireHead();
-        for (; ; ) {
-            SignedCheckpoint done = step(end);
-            if (done != null) {
-                return done.checkpoint();
-            }
-        }
+        return covering(requireHead().blocks(), true);
     }
 
     /** As {@link #checkpoint}, but signs nothing if there are no new writes or {@code stopped} returns true. */
@@ -201,7 +197,7 @@ final class Checkpointer {
         while (end != null && !done && !stopped.getAsBoolean()) {
             lock.lock(); // The background thread is never turned away.
             try {
-                done = step(end) != null;
+                done = step(end.blocks()) != null;
             } finally {
                 lock.unlock();
             }
@@ -301,11 +297,29 @@ final class Checkpointer {
     }
 
     private Checkpoint covering(long blocks) throws IOException {
-        LedgerPoint end = ledger.pointAt(blocks);
-        SignedCheckpoint signed;
-        do {
-            signed = step(end);
-        } while (signed == null);
+        return covering(blocks, false);
+    }
+
+    /** @param shared whether to sign also what was written during the wait, for the callers that wait behind this one */
+    private Checkpoint covering(long blocks, boolean shared) throws IOException {
+        long end = blocks;
+        SignedCheckpoint signed = newest;
+        for (boolean first = true; signed == null || !signed.covers(blocks); first = false) {
+            lock.lockForRequest();
+            try {
+                signed = newest;
+                if (signed != null && signed.covers(blocks)) {
+                    break;
+                }
+                if (shared && first) {
+                    long synced = ledger.syncedBlocks();
+                    end = synced >= blocks ? synced : requireHead().blocks();
+                }
+                signed = step(end);
+            } finally {
+                lock.unlock();
+            }
+        }
         return signed.checkpoint();
     }
 
@@ -348,7 +362,9 @@ final class Checkpointer {
         LedgerPoint end = requireHead();
         lock.lockForRequest();
         try {
-            return covers(remembered(keys()), end) ? 0 : readBackBehind(newest).bytesTo(end, options.segmentSize());
+            return covers(remembered ? newest : remembered(keys()), end)
+                    ? 0
+                    : readBackBehind(newest).bytesTo(end, options.segmentSize());
         } finally {
             lock.unlock();
         }
@@ -363,45 +379,40 @@ final class Checkpointer {
     }
 
     private static boolean covers(@Nullable SignedCheckpoint signed, LedgerPoint end) {
-        return signed != null && signed.covers(end);
+        return signed != null && signed.covers(end.blocks());
     }
 
     /**
-     * Reads back a slice of the blocks before a point. After the last slice signs and returns a checkpoint; else
-     * returns null.
+     * Reads back a slice of the first blocks. After the last slice signs and returns a checkpoint; else returns null. The
+     * caller holds the lock.
      */
-    private @Nullable SignedCheckpoint step(LedgerPoint end) throws IOException {
-        lock.lockForRequest();
-        try {
-            LedgerKeys keys = keys();
-            SignedCheckpoint before = remembered(keys);
-            if (before != null && before.covers(end)) {
-                return before;
-            }
-            if (!files.signers().isEmpty()) {
-                keys = keysToSign();
-            }
-            SigningKeySelector.SelectedKey chosen =
-                    SigningKeySelector.choose(files, keys, before == null ? null : before.checkpoint());
-            if (ledger.syncedBlocks() < end.blocks()) {
-                open.sync();
-            }
-            ReadBackVerifier checked = readBackBehind(before);
-            if (!checked.advance(end.blocks(), SLICE_BYTES)) {
-                return null;
-            }
-            Hash root = checked.root();
-            if (replication != null) {
-                replication.awaitAgreement(checked.blocks(), root);
-            }
-            Checkpoint signed = chosen.sign(checked.blocks(), root);
-            memory.remember(signed);
-            SignedCheckpoint done = new SignedCheckpoint(signed, checked.entries());
-            newest = done;
-            return done;
-        } finally {
-            lock.unlock();
+    private @Nullable SignedCheckpoint step(long blocks) throws IOException {
+        LedgerKeys keys = keys();
+        SignedCheckpoint before = remembered(keys);
+        if (before != null && before.covers(blocks)) {
+            return before;
         }
+        if (!files.signers().isEmpty()) {
+            keys = keysToSign();
+        }
+        SigningKeySelector.SelectedKey chosen =
+                SigningKeySelector.choose(files, keys, before == null ? null : before.checkpoint());
+        if (ledger.syncedBlocks() < blocks) {
+            open.sync();
+        }
+        ReadBackVerifier checked = readBackBehind(before);
+        if (!checked.advance(blocks, SLICE_BYTES)) {
+            return null;
+        }
+        Hash root = checked.root();
+        if (replication != null) {
+            replication.awaitAgreement(checked.blocks(), root);
+        }
+        Checkpoint signed = chosen.sign(checked.blocks(), root);
+        memory.remember(signed);
+        SignedCheckpoint done = new SignedCheckpoint(signed, checked.entries());
+        newest = done;
+        return done;
     }
 
     private ReadBackVerifier readBackBehind(@Nullable SignedCheckpoint before) throws IOException {

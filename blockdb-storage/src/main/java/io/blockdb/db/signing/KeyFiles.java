@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,9 @@ public final class KeyFiles {
     private volatile @Nullable Path given;
     private final @Nullable ExternalSigner signer;
     private final @Nullable ExternalSigner previous;
+
+    /** The text that was read last, and its key. The file is read for each signature, but parsing takes a millisecond. */
+    private volatile Map.@Nullable Entry<String, SigningKey> parsed;
 
     private KeyFiles(Path directory, Options options) {
         this.fileSystem = options.environment().fileSystem();
@@ -209,8 +213,14 @@ public final class KeyFiles {
             bytes = new byte[(int) size];
             file.read(0, bytes, 0, bytes.length);
         }
+        String pem = bytes.length > 0 && bytes[0] == DER_SEQUENCE ? pemOf(bytes) : text(bytes);
+        Map.Entry<String, SigningKey> known = parsed;
         try {
-            return SigningKey.parsePem(bytes.length > 0 && bytes[0] == DER_SEQUENCE ? pemOf(bytes) : text(bytes));
+            if (known == null || !known.getKey().equals(pem)) {
+                known = Map.entry(pem, SigningKey.parsePem(pem));
+                parsed = known;
+            }
+            return known.getValue();
         } catch (MalformedException e) {
             throw new CannotSignException(
                     path + " cannot be used: " + e.getMessage() + "; it must be an Ed25519 key in PKCS #8 format", e);

@@ -5,8 +5,8 @@ import io.blockdb.db.Options;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.AnchorFormat.AnchorContent;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.FileSystem;
-import io.blockdb.io.WritableFile;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Origin;
@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -220,18 +221,10 @@ public final class LocalAnchor {
     }
 
     private static void replace(FileSystem fileSystem, Path path, byte[] bytes) throws IOException {
-        Path temporary = path.resolveSibling(path.getFileName() + AnchorFormat.TEMPORARY_ENDING);
-        if (fileSystem.exists(temporary)) {
-            fileSystem.delete(temporary);
-        }
-        try (WritableFile file = fileSystem.create(temporary)) {
-            file.write(0, bytes, 0, bytes.length);
-            file.sync();
-        }
-        fileSystem.rename(temporary, path);
-        Path directory = path.toAbsolutePath().getParent();
-        if (directory != null) {
-            fileSystem.syncDirectory(directory);
-        }
+        String name = String.valueOf(path.getFileName());
+        Path directory = path.getParent() != null
+                ? path.getParent()
+                : Objects.requireNonNull(path.toAbsolutePath().getParent());
+        AtomicFileWriter.write(fileSystem, directory, name, name + AnchorFormat.TEMPORARY_ENDING, bytes, bytes.length);
     }
 }

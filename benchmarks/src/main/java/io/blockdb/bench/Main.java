@@ -9,6 +9,7 @@ import io.blockdb.bench.report.Report;
 import io.blockdb.bench.run.Child;
 import io.blockdb.bench.servers.ClusterPart;
 import io.blockdb.bench.servers.ServerPart;
+import io.blockdb.bench.servers.VerifiedPart;
 import io.blockdb.bench.watch.WatchWorker;
 import java.io.IOException;
 import picocli.CommandLine;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Command;
             ServerPart.class,
             ClusterPart.class,
             ProofsPart.class,
+            VerifiedPart.class,
             Report.class,
             Worker.class,
             Filler.class,

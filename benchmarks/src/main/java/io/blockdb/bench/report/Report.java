@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 /** Replaces what stands between the markers of the pages, draws the chart, and writes the raw tables. */
 @Command(name = "report", description = "Fills the tables and the chart of the pages from the results.")
 public final class Report implements Callable<Integer> {
-    private static final List<String> PARTS = List.of("engine", "server", "cluster", "proofs");
+    private static final List<String> PARTS = List.of("engine", "server", "cluster", "proofs", "verified");
     private static final Pattern MARKED = Pattern.compile("(?s)<!-- table (\\S+) -->\n.*?<!-- end -->");
 
     @Option(names = "--results", description = "The directory of the results (default ${DEFAULT-VALUE}).")
@@ -37,7 +37,7 @@ public final class Report implements Callable<Integer> {
                 Files.writeString(results.resolve(part + ".md"), Tables.raw(part, found));
             }
         }
-        Map<String, String> tables = Tables.of(all.get(0), all.get(1), all.get(2), all.get(3));
+        Map<String, String> tables = Tables.of(all.get(0), all.get(1), all.get(2), all.get(3), all.get(4));
         for (Path page : pages) {
             Files.writeString(page, fill(page, tables));
         }

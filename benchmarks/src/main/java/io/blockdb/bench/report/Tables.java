@@ -31,6 +31,7 @@ import io.blockdb.bench.servers.ClusterPart;
 import io.blockdb.bench.servers.ServerPart;
 import io.blockdb.bench.servers.ServersPart;
 import io.blockdb.bench.servers.Step;
+import io.blockdb.bench.servers.VerifiedPart;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -48,13 +49,14 @@ final class Tables {
 
     private Tables() {}
 
-    static Map<String, String> of(Results engine, Results server, Results cluster, Results proofs) {
+    static Map<String, String> of(Results engine, Results server, Results cluster, Results proofs, Results verified) {
         Tables tables = new Tables();
         tables.summary(engine, server, cluster, proofs);
         tables.engine(engine);
         tables.server(server);
         tables.cluster(cluster);
         tables.proofs(proofs);
+        tables.verified(verified);
         return tables.all;
     }
 
@@ -330,6 +332,17 @@ final class Tables {
                     }
                     put(name, table);
                 });
+    }
+
+    private void verified(Results results) {
+        all.put("verified-run", run(results));
+        put(
+                "verified-calls",
+                Table.of(Measured.rows(results, VerifiedPart.CALLS))
+                        .column("plain", row -> row.result(VerifiedPart.PLAIN))
+                        .column("with its proof", row -> row.result(VerifiedPart.CHECKED))
+                        .column("ratio", speed(VerifiedPart.CHECKED, VerifiedPart.PLAIN))
+                        .column("the longest", median(VerifiedPart.CHECKED, MAX_MICROS, Figures::time)));
     }
 
     /** Every figure of every row, as lowest–median–highest. */

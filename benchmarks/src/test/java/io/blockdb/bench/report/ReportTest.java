@@ -27,7 +27,8 @@ class ReportTest {
             "performance/engine.md",
             "performance/server.md",
             "performance/cluster.md",
-            "performance/proofs.md");
+            "performance/proofs.md",
+            "performance/verified.md");
 
     private final Results engine = Results.empty();
 
@@ -83,7 +84,7 @@ class ReportTest {
     @Test
     void everyTableHasItsPlaceOnAPage() throws IOException {
         assertEquals(
-                Tables.of(engine, engine, engine, engine).keySet(),
+                Tables.of(engine, engine, engine, engine, engine).keySet(),
                 Pattern.compile("<!-- table (\\S+) -->\n\n[^<]+\n<!-- end -->")
                         .matcher(report())
                         .results()

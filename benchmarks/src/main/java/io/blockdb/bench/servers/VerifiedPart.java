@@ -1,0 +1,259 @@
+package io.blockdb.bench.servers;
+
+import io.blockdb.bench.run.Child;
+import io.blockdb.bench.run.Figure;
+import io.blockdb.bench.run.Part;
+import io.blockdb.client.Batch;
+import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.BlockDbClientBuilder;
+import io.blockdb.client.Key;
+import io.blockdb.proof.Signer;
+import io.blockdb.proof.VerifierKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Measures the calls with a proof through the clients, each beside the same call without one. */
+@Command(name = "verified", description = "Measures verified and proved calls beside plain ones, through the clients.")
+public final class VerifiedPart extends Part {
+    // The group and the systems in the results.
+    public static final String CALLS = "calls with a proof";
+    public static final String PLAIN = "plain";
+    public static final String CHECKED = "with its proof";
+
+    private static final String GET = "verified get";
+    private static final String WRITE = "verified write";
+    private static final int THREADS = 16;
+    private static final int VALUE_BYTES = 100;
+    private static final int BATCH = 100;
+    private static final long BESIDE_NANOS = 10_000_000;
+
+    @Option(names = "--blockdb", description = "The server of BlockDB (default ${DEFAULT-VALUE}).")
+    private Path blockdb = Path.of("target/blockdb/bin/blockdb-server");
+
+    @Option(names = "--port", description = "The first of 4 ports. Those 1000 higher are used too.")
+    private int port = 24100;
+
+    @Option(names = "--seconds", description = "The duration of a measurement (default ${DEFAULT-VALUE}).")
+    private double seconds = 1.5;
+
+    @Option(names = "--warmup", description = "How often every row runs before the rounds (default ${DEFAULT-VALUE}).")
+    private int warmup = 3;
+
+    @Option(names = "--rows", description = "Only the rows whose titles match this regular expression.")
+    private String wanted = ".*";
+
+    private final AtomicLong written = new AtomicLong();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private int entries;
+
+    private record Row(String title, Callable<Map<Figure, Double>> plain, Callable<Map<Figure, Double>> checked) {}
+
+    public VerifiedPart() {
+        super("verified", 6);
+    }
+
+    @Override
+    protected void check() throws IOException {
+        if (!Files.isExecutable(blockdb)) {
+            throw new IOException(blockdb + " is missing. Build it with mvn -q -B -DskipTests package");
+        }
+    }
+
+    @Override
+    protected void measure() {
+        entries = (int) scaled(100_000, 1_000);
+        fact("entries", String.format(Locale.ROOT, "%,d", entries));
+        attempt("one server", this::alone);
+        attempt("three members", this::cluster);
+        threads.shutdownNow();
+    }
+
+    private void alone() throws Exception {
+        try (Members server = members(1, port)) {
+            server.start();
+            try (BlockDbClient client = client(1, port)) {
+                fill(client);
+                Supplier<?> get = () -> client.get(stored()).orElseThrow();
+                Supplier<?> verified =
+                        () -> client.verified().get(stored()).first().orElseThrow();
+                Supplier<?> proved = () -> client.proved().get(stored()).orElseThrow();
+                Supplier<?> aged = () ->
+                        client.proved().get(stored(), Duration.ofSeconds(1)).orElseThrow();
+                Supplier<?> put = () -> client.put(fresh("default"), value());
+                Supplier<?> write = () -> client.put(fresh("written"), value());
+                Supplier<?> verifiedWrite = () -> client.verified().put(fresh("written"), value());
+                String beside = ", beside 100 puts a second";
+                String key = client.verifierKeys().get(0);
+                compare(
+                        row(GET, server, THREADS, get, verified),
+                        beside(row(GET + beside, server, THREADS, get, verified), put),
+                        row("proved get", server, THREADS, get, proved),
+                        beside(row("proved get" + beside, server, THREADS, get, proved), put),
+                        beside(row("proved get that may be a second old" + beside, server, THREADS, get, aged), put),
+                        script(GET + " in Python, one at a time", key, "python3", "benchmarks/clients/gets.py"),
+                        script(GET + " in JavaScript", key, "node", "benchmarks/clients/gets.mjs"),
+                        row(WRITE, server, THREADS, write, verifiedWrite),
+                        row(WRITE + ", one at a time", server, 1, write, verifiedWrite));
+            }
+        }
+    }
+
+    private void cluster() throws Exception {
+        String title = WRITE + " in a cluster, signed by a majority";
+        if (!title.matches(wanted)) {
+            return;
+        }
+        try (Members members = members(3, port + 1)) {
+            members.start();
+            try (BlockDbClient client = client(3, port + 1)) {
+                compare(row(
+                        title,
+                        members,
+                        THREADS,
+                        () -> client.put(fresh("written"), value()),
+                        () -> client.verified().put(fresh("written"), value())));
+            }
+        }
+    }
+
+    private Members members(int count, int first) {
+        return new Members(Product.BLOCKDB, count, directory().resolve("port-" + first), first, blockdb.toString());
+    }
+
+    /** A client that demands the signatures of a majority. Each member adds its key soon after its start. */
+    private static BlockDbClient client(int count, int first) throws Exception {
+        BlockDbClientBuilder builder = BlockDbClient.builder(
+                IntStream.range(first, first + count).mapToObj(Product::url).toArray(String[]::new));
+        List<Signer> signers = new ArrayList<>();
+        try (BlockDbClient asking = builder.build()) {
+            while (asking.verifierKeys().size() < count) {
+                Thread.sleep(100);
+            }
+            for (String key : asking.verifierKeys()) {
+                signers.add(Signer.of(VerifierKey.parse(key)));
+            }
+        }
+        return builder.signers(signers, count / 2 + 1).build();
+    }
+
+    private void fill(BlockDbClient client) {
+        for (int i = 0; i < entries; ) {
+            Batch batch = new Batch();
+            do {
+                batch.put(Key.of("key-" + i), value());
+            } while (++i % BATCH != 0);
+            client.write(batch);
+        }
+        client.setProved("default", true);
+    }
+
+    private Key stored() {
+        return Key.of("key-" + ThreadLocalRandom.current().nextInt(entries));
+    }
+
+    private Key fresh(String table) {
+        return Key.of(table, "new-" + written.incrementAndGet());
+    }
+
+    private static byte[] value() {
+        byte[] value = new byte[VALUE_BYTES];
+        ThreadLocalRandom.current().nextBytes(value);
+        return value;
+    }
+
+    private void compare(Row... all) throws Exception {
+        List<Row> rows =
+                List.of(all).stream().filter(row -> row.title.matches(wanted)).toList();
+        // A single row must run as long as several, until the compilers are done.
+        for (int i = 0; i < scaled(warmup * (all.length == 1 ? 4 : 1), 0); i++) {
+            for (Row row : rows) {
+                attempt("the warm-up of " + row.title, () -> {
+                    row.plain.call();
+                    row.checked.call();
+                });
+            }
+        }
+        rounds(Double.POSITIVE_INFINITY, round -> {
+            for (Row row : rows) {
+                for (String system : turns(List.of(PLAIN, CHECKED), round)) {
+                    sample(CALLS, row.title, system, round, system.equals(PLAIN) ? row.plain : row.checked);
+                }
+            }
+        });
+    }
+
+    private Row row(String title, Members servers, int count, Supplier<?> plain, Supplier<?> checked) {
+        return new Row(title, () -> repeat(servers, count, plain), () -> repeat(servers, count, checked));
+    }
+
+    private Map<Figure, Double> repeat(Members servers, int count, Supplier<?> call) throws Exception {
+        long serverTime = ProcessorTime.of(servers.processes());
+        long ownTime = ProcessorTime.of(ProcessHandle.current());
+        long begun = System.nanoTime();
+        long end = begun + (long) (scaled(seconds, 0.2) * 1e9);
+        AtomicLong longest = new AtomicLong();
+        Callable<Long> caller = () -> {
+            long calls = 0;
+            for (long now = System.nanoTime(); calls == 0 || now < end; calls++) {
+                long before = now;
+                Object unused = call.get();
+                now = System.nanoTime();
+                if (now - before > longest.get()) {
+                    longest.accumulateAndGet(now - before, Math::max);
+                }
+            }
+            return calls;
+        };
+        double calls = 0;
+        for (Future<Long> done : threads.invokeAll(Collections.nCopies(count, caller))) {
+            calls += done.get();
+        }
+        return Map.of(
+                Figure.PER_SECOND, calls * 1e9 / (System.nanoTime() - begun),
+                Figure.MAX_MICROS, longest.get() / 1e3,
+                Figure.CPU_MICROS, (ProcessorTime.of(servers.processes()) - serverTime) / 1e3 / calls,
+                Figure.CLIENT_CPU_MICROS, (ProcessorTime.of(ProcessHandle.current()) - ownTime) / 1e3 / calls);
+    }
+
+    private Row beside(Row row, Supplier<?> put) {
+        return new Row(row.title, () -> beside(row.plain, put), () -> beside(row.checked, put));
+    }
+
+    private Map<Figure, Double> beside(Callable<Map<Figure, Double>> measurement, Supplier<?> put) throws Exception {
+        Future<Map<Figure, Double>> measured = threads.submit(measurement);
+        for (long next = System.nanoTime(); !measured.isDone(); next += BESIDE_NANOS) {
+            LockSupport.parkNanos(next - System.nanoTime());
+            Object unused = put.get();
+        }
+        return measured.get();
+    }
+
+    /** A program that warms up, and prints its calls a second. */
+    private Row script(String title, String key, String program, String file) {
+        return new Row(title, () -> run(key, program, file, "plain"), () -> run(key, program, file, "verified"));
+    }
+
+    private Map<Figure, Double> run(String key, String program, String file, String call) throws IOException {
+        String duration = Double.toString(scaled(seconds, 0.2));
+        String rate = Child.output(program, file, Product.url(port), key, Integer.toString(entries), duration, call);
+        return Map.of(Figure.PER_SECOND, Double.parseDouble(rate));
+    }
+}

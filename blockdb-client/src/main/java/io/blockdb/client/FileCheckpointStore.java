@@ -77,7 +77,7 @@ final class FileCheckpointStore implements CheckpointStore {
     }
 
     private void write(Checkpoint next) throws IOException {
-        PartFile.write(file, next.note().getBytes(StandardCharsets.UTF_8));
+        PartFile.writeDurably(file, next.note().getBytes(StandardCharsets.UTF_8));
     }
 
     private Path beside(String ending) {

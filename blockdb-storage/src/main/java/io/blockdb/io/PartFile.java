@@ -1,6 +1,7 @@
 package io.blockdb.io;
 
 import java.io.Closeable;
+import java.io.File;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -40,6 +41,17 @@ public final class PartFile implements Closeable {
         }
     }
 
+    /** As {@link #write}. The new content survives a power failure when this returns. */
+    public static void writeDurably(Path file, byte[] content) throws IOException {
+        write(file, content);
+        if (File.separatorChar == '/') { // Windows cannot sync a directory, and need not.
+            try (FileChannel directory =
+                    FileChannel.open(file.toRealPath().resolveSibling("."), StandardOpenOption.READ)) {
+                directory.force(true);
+            }
+        }
+    }
+
     /** The stream of the content. It has no buffer. */
     public OutputStream out() {
         return out;
@@ -67,11 +79,6 @@ public final class PartFile implements Closeable {
         out.getFD().sync();
         out.close();
         Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel directory = FileChannel.open(target.resolveSibling("."), StandardOpenOption.READ)) {
-            directory.force(true);
-        } catch (IOException e) {
-            // Windows and some network file systems cannot sync a directory. The file is complete all the same.
-        }
     }
 
     /** Removes a file that is not complete. */

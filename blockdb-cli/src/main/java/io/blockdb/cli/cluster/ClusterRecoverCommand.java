@@ -151,6 +151,6 @@ final class ClusterRecoverCommand extends BaseCommand {
 
     private void mark(Path raft) throws IOException {
         String word = rejoin ? "rejoin" : alone ? "alone" : "together";
-        PartFile.write(raft.resolve("RECOVER"), (word + "\n").getBytes(UTF_8));
+        PartFile.writeDurably(raft.resolve("RECOVER"), (word + "\n").getBytes(UTF_8));
     }
 }

@@ -120,7 +120,7 @@ public final class MemoryBudget {
             }
         }
 
-        /** Whether it could hold so many bytes if nobody else took any. */
+        /** Whether these bytes would fit into this account if all others were empty. */
         public boolean canEverHold(long bytes) {
             return bytes <= (state ? max / KEPT_SHARE : max);
         }

@@ -74,7 +74,7 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         return state(question, limit, 0);
     }
 
-    /** Like {@link #state(StateQuestion, int)}. If {@code atLeast} is not 0, any state with so many blocks will do. */
+    /** Like {@link #state(StateQuestion, int)}. Accepts any state of {@code atLeast} blocks or more, unless that is 0. */
     public ApiCall<StateProof> state(StateQuestion question, int limit, long atLeast) {
         TableName table = question.table();
         ApiRequest request = switch (question.kind()) {

@@ -41,7 +41,7 @@ final class GrpcCall implements Stream.Listener {
     private static final int STANDARD_LENGTH_MAX = 4 << 10;
     private static final int SHORT_ANSWER = 512;
 
-    /** The slowest client that is kept reads so many bytes in each idle timeout. */
+    /** A client must read at least this number of bytes in each idle timeout. */
     private static final int SLOWEST_READ = 64 << 10;
 
     /** The most bytes that a client library takes ahead of its program. */

@@ -71,7 +71,7 @@ final class Extremes {
         return random.nextInt(3) == 0 ? fresh(Math.min(room, 64_000)) : "k" + random.nextInt(KEYS);
     }
 
-    /** A JSON object of at most about so many bytes. */
+    /** Makes a JSON object whose length stays near or below the given number of bytes. */
     String object(int room) {
         int depth = is(Dimension.DEEP) ? near(Math.min(900, room / 12 + 1)) : 1;
         int left = Math.max(1, room - 6 * depth - 40);

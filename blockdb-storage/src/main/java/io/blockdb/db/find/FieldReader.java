@@ -44,7 +44,7 @@ final class FieldReader {
                     .build())
             .build();
 
-    /** A factory keeps the names that its parsers have read. So it is replaced after so many bytes. */
+    /** A factory keeps the names that its parsers have read. So a new one replaces it after this number of bytes. */
     private static final int BYTES_OF_FACTORY = 256 << 10;
 
     private static final AtomicLong BYTES_READ = new AtomicLong();

@@ -118,7 +118,7 @@ public final class LieGenerator {
         }
     }
 
-    /** What a client tries again after is told only once. Otherwise the client would only wait for its deadline. */
+    /** A lie that makes a client retry is sent only once. Otherwise the client would only wait for its deadline. */
     private void status(Step step, String name, UnaryOperator<Reply> change) {
         int status = change.apply(step.reply()).status();
         boolean once = status == 0 || status == 408 || status >= 429;

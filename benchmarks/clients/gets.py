@@ -22,6 +22,6 @@ def rate(client: blockdb.Client, entries: int, seconds: float) -> float:
 
 
 url, key, count, duration, call = sys.argv[1:]
-with blockdb.Client(url, keys=key) if call == "verified" else blockdb.Client(url, verify=False) as db:
+with blockdb.Client(url, keys=key if call == "verified" else None) as db:
     rate(db, int(count), float(duration) / 4)
     print(rate(db, int(count), float(duration)))

@@ -179,10 +179,8 @@ class Client:
 
         With `verify` its commit proves that the ledger has its writes as they were sent.
         """
-        prover, proved = self._write_prover(verify, verdict), self._proved is not None
-        return Transaction(
-            self._transport, self._trust, self._writer, only_writes=proved, read_only=read_only, prover=prover
-        )
+        prover = self._write_prover(verify, verdict)
+        return Transaction(self._transport, self._trust, self._proved, read_only, writer=self._writer, prover=prover)
 
     def transact(self, work: Callable[[Transaction], T], *, verify: bool = False, verdict: Verdict | None = None) -> T:
         """Runs a function in a transaction, commits it, and returns the function's result.

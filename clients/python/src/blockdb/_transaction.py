@@ -12,7 +12,7 @@ from ._listing import Range, paged
 from ._model import DEFAULT, Commit, Data, Delete, Entry, Put, operation_fields, read_commit, read_found, to_bytes
 from ._prover import Prover, as_answer, exists, in_order
 from ._reads import erased_in
-from ._state import unprovable
+from ._state import ProvedReads, unprovable
 from ._transport import Backoff, Transport
 from ._trust import Trust
 from ._wire import Fields, Repeat, Request, escaped, refusal, unless_absent
@@ -41,18 +41,18 @@ class Transaction:
         self,
         transport: Transport,
         trust: Trust | None,
-        writer: Writer,
-        *,
-        only_writes: bool,
+        proved: ProvedReads | None,
         read_only: bool,
-        prover: Prover | None,
+        *,
+        writer: Writer | None = None,
+        prover: Prover | None = None,
     ) -> None:
         self._transport = transport
         self._trust = trust
-        self._writer = writer
-        self._only_writes = only_writes
+        self._writer = writer or Writer(transport, trust, proved)
+        self._only_writes = proved is not None
         self._verdict = prover.verdict if prover else None
-        self._check = writer.check(prover) if prover and not read_only else None
+        self._check = self._writer.check(prover) if prover and not read_only else None
         nonce = secrets.token_hex(8) if self._check else None  # It tells this transaction from an equal, older one.
         begin = Request("tx", body={"read_only": read_only, "nonce": nonce})
         self.id = transport.call(begin, lambda begun: begun.required("tx_id", str))

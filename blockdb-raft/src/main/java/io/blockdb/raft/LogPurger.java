@@ -1,15 +1,18 @@
 package io.blockdb.raft;
 
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.LogCopies;
 import io.blockdb.raft.log.LogFiles;
 import io.blockdb.raft.log.OpenLogFile;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
@@ -20,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Deletes the part of this member's Raft log that its ledger has: now and then, and at once if it holds an erased value.
  *
- * <p>Threading: any thread; {@link #tick} one at a time.
+ * <p>Threading: any thread.
  */
 final class LogPurger {
     private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
@@ -42,6 +45,12 @@ final class LogPurger {
     private final LogCopies copies;
     private final Executor workers;
     private final AtomicBoolean running = new AtomicBoolean();
+    private final Duty duty = new Duty("raft_log", "deleting old entries of the Raft log", this::step)
+            .retryAfter(Duration.ofSeconds(1), Duration.ofSeconds(4))
+            .overdueAfter(Duration.ofHours(1));
+
+    /** The highest argument of {@link #eraseSoon} since the last step. */
+    private final AtomicLong requested = new AtomicLong(-1);
 
     private long purgedIndex;
     private long purgedAt = System.nanoTime();
@@ -59,22 +68,43 @@ final class LogPurger {
         this.workers = workers;
     }
 
-    /** Called once a second while this member serves. */
+    Duty duty() {
+        return duty;
+    }
+
+    /** Takes a step in a worker, unless one is running. Called once a second while this member serves. */
     void tick() {
+        if (running.compareAndSet(false, true)) {
+            workers.execute(() -> {
+                try {
+                    duty.attempt();
+                } finally {
+                    running.set(false);
+                }
+            });
+        }
+    }
+
+    private StepResult step() throws IOException {
         LedgerStateMachine machine = stateMachine.get();
         AppliedPoint point = machine == null ? null : machine.applied();
         if (machine == null || point == null) {
-            return;
+            return StepResult.DONE;
         }
         long entries = point.index() - purgedIndex;
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - purgedAt);
         if (entries >= ENTRIES || machine.bytesSinceSnapshot() >= BYTES || (entries > 0 && seconds >= SECONDS)) {
+            group.compactLog();
             purgedIndex = point.index();
             purgedAt = System.nanoTime();
-            start(group::compactLog);
-        } else {
-            eraseSoon(-1);
         }
+        AppliedPoint erased = machine.erased();
+        long index = Math.max(requested.getAndSet(-1), erased == null ? -1 : erased.index());
+        if (index < 0 || !holds(index)) {
+            return StepResult.DONE;
+        }
+        erase(index);
+        return StepResult.moreIf(holds(index));
     }
 
     /** Whether the log may hold a value that was erased. */
@@ -119,31 +149,8 @@ final class LogPurger {
      *     not know where the erasure was, and names a later entry
      */
     void eraseSoon(long asked) {
-        AppliedPoint erased = erased();
-        long index = Math.max(asked, erased == null ? -1 : erased.index());
-        if (!running.get() && index >= 0 && holds(index)) {
-            start(() -> erase(index));
-        }
-    }
-
-    /** Work on the log. */
-    private interface Step {
-        void run() throws IOException;
-    }
-
-    private void start(Step step) {
-        if (!running.compareAndSet(false, true)) {
-            return;
-        }
-        workers.execute(() -> {
-            try {
-                step.run();
-            } catch (IOException | CompletionException e) {
-                LOG.warn("old entries of the Raft log cannot be deleted yet: {}", e.getMessage());
-            } finally {
-                running.set(false);
-            }
-        });
+        requested.accumulateAndGet(asked, Math::max);
+        tick();
     }
 
     private void erase(long index) throws IOException {

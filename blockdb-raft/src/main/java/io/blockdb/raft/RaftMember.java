@@ -2,6 +2,7 @@ package io.blockdb.raft;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Engine;
 import io.blockdb.db.Options;
 import io.blockdb.db.signing.KeyFiles;
@@ -194,6 +195,11 @@ public final class RaftMember implements AutoCloseable {
     /** The database, also before this member serves. */
     public BlockDb openDatabase() {
         return database;
+    }
+
+    /** How the duties of this replica are doing, besides those of its database. */
+    public List<DutyStatus> duties() {
+        return List.of(purge.duty().status());
     }
 
     private BlockDb open() throws IOException {
@@ -553,6 +559,7 @@ public final class RaftMember implements AutoCloseable {
     }
 
     void stopThreads() {
+        purge.duty().cancel();
         threads.stop();
         channels.closeStreams();
         threads.awaitWorkers();

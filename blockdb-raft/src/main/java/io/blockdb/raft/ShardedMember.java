@@ -1,7 +1,11 @@
 package io.blockdb.raft;
 
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Options;
 import io.blockdb.db.Resources;
+import io.blockdb.db.duty.Duties;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.MemberRefusedException;
@@ -18,7 +22,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -28,9 +31,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * A member of a cluster with shards. It holds some of them, knows where the others are, and moves them while it leads shard 0.
@@ -38,9 +38,8 @@ import org.slf4j.event.Level;
  * <p>Threading: any thread.
  */
 public final class ShardedMember implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ShardedMember.class);
-    private static final long IDLE_MILLIS = 1_000;
-    private static final long BUSY_MILLIS = 200;
+    private static final Duration IDLE = Duration.ofSeconds(1);
+    private static final Duration BUSY = Duration.ofMillis(200);
 
     /** How long {@link #remove} waits. The request that asks for it has little more. */
     private static final long REMOVE_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -52,12 +51,12 @@ public final class ShardedMember implements AutoCloseable {
             Executors.newCachedThreadPool(task -> MemberThreads.daemon(task, "blockdb-shards"));
     private final Calls calls;
     private final ShardLocator locator;
+    private final Duties duties = new Duties();
 
     /** Members whose removal was asked for here, and was not answered with success yet. */
     private final Set<String> removing = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable ShardLayout layout;
-    private volatile boolean closed;
 
     /** Whether this member has once held all shards that it should. */
     private volatile boolean placed;
@@ -94,17 +93,11 @@ public final class ShardedMember implements AutoCloseable {
             RaftMember first = local.openAll();
             host.start(List.of(calls.service()));
             Balancer balancer = new Balancer(calls);
-            repeat(() -> {
-                ClusterTopology topology = locator.refresh();
-                locator.cancelCallsToUnreachable();
-                return !notReadyReason().isEmpty()
-                        || topology.replicas().stream()
-                                        .filter(ReplicaStatus::leads)
-                                        .count()
-                                < count();
-            });
-            repeat(() ->
-                    first.isLeader() && first.waitingFor().isEmpty() && balancer.step(locator.refresh(), layout()));
+            start(new Duty("shard_locations", "finding the shards", this::locate));
+            start(new Duty(
+                    "shard_moves",
+                    "moving shards",
+                    () -> first.isLeader() && first.waitingFor().isEmpty() ? move(balancer) : StepResult.STANDBY));
             return first;
         } catch (IOException | RuntimeException e) {
             host.closeAfter(e);
@@ -113,19 +106,39 @@ public final class ShardedMember implements AutoCloseable {
         }
     }
 
-    /** Runs a task until this member is closed: about once a second, and sooner if it returns true. */
-    public void repeat(Callable<Boolean> task) {
-        workers.execute(() -> {
-            while (!closed) {
-                boolean busy = false;
-                try {
-                    busy = task.call();
-                } catch (Exception e) {
-                    LOG.atLevel(closed ? Level.DEBUG : Level.WARN).setCause(e).log("upkeep of the shards failed");
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(busy ? BUSY_MILLIS : IDLE_MILLIS));
-            }
-        });
+    private StepResult locate() throws IOException {
+        ClusterTopology topology = locator.refresh();
+        locator.cancelCallsToUnreachable();
+        long led = topology.replicas().stream().filter(ReplicaStatus::leads).count();
+        return result(!notReadyReason().isEmpty() || led < count(), null);
+    }
+
+    private StepResult move(Balancer balancer) throws IOException {
+        return result(balancer.step(locator.refresh(), layout()), balancer.problem());
+    }
+
+    /** Runs a duty about once a second, until this member is closed. */
+    public void start(Duty duty) {
+        duties.add(duty.every(IDLE).retryAfter(IDLE, IDLE)).start();
+        duty.wake();
+    }
+
+    /**
+     * The result of a step of such a duty.
+     *
+     * @param busy whether the next step should come sooner
+     * @param problem why a part of the work has been failing for long; null if none has
+     */
+    public static StepResult result(boolean busy, @Nullable String problem) {
+        if (problem != null) {
+            return new StepResult(DutyStatus.State.FAILING, BUSY, problem);
+        }
+        return busy ? StepResult.MORE.nextIn(BUSY) : StepResult.DONE;
+    }
+
+    /** How the duties that concern all shards are doing. */
+    public List<DutyStatus> duties() {
+        return duties.status();
     }
 
     /** Runs tasks that may block. It has a thread for each. */
@@ -260,7 +273,7 @@ public final class ShardedMember implements AutoCloseable {
                         "'" + nodeId + "' was removed, but " + left + " of its shards have not moved yet."
                                 + " Keep its server running, and repeat the request until it succeeds");
             }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(BUSY_MILLIS));
+            LockSupport.parkNanos(BUSY.toNanos());
         }
         removing.remove(nodeId);
     }
@@ -275,11 +288,12 @@ public final class ShardedMember implements AutoCloseable {
     /** Answers the calls in progress, hands over every lead, and closes all databases. */
     @Override
     public void close() throws IOException {
-        closed = true;
+        duties.cancel();
         local.stop();
         try (resources) {
             host.close();
         } finally {
+            duties.interrupt();
             workers.shutdownNow();
         }
     }

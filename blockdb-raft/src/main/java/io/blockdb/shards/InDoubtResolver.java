@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,11 +27,16 @@ final class InDoubtResolver {
 
     private static final long PATIENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(8);
 
+    /** An election delays the end of a part. So a part is reported once it has been due for this long. */
+    private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final LongSupplier micros;
     private final Set<Part> running = ConcurrentHashMap.newKeySet();
 
     /** When each open part is due. */
     private Map<Part, Long> due = Map.of();
+
+    private @Nullable String problem;
 
     private record Part(int shard, long sequence) {}
 
@@ -46,12 +52,17 @@ final class InDoubtResolver {
      */
     boolean check(List<LocalParticipant> led, long nanos) throws IOException {
         Map<Part, Long> open = new HashMap<>();
+        problem = null;
         for (LocalParticipant replica : led) {
             for (OpenPart part :
                     replica.database().shard().open(replica.database().snapshot())) {
                 Part key = new Part(replica.shard(), part.sequence());
                 long at = due.getOrDefault(key, nanos + timeoutFor(part));
                 open.put(key, at);
+                if (nanos - at > LATE_NANOS) {
+                    problem = "transaction " + part.transaction() + " still locks keys in shard " + key.shard
+                            + ". Check that every shard has a leader: cluster status";
+                }
                 if (nanos - at >= 0 && running.add(key)) {
                     replica.router().workers().execute(() -> recover(replica, part, key));
                 }
@@ -59,6 +70,12 @@ final class InDoubtResolver {
         }
         due = open;
         return !open.isEmpty();
+    }
+
+    /** Names a part that should have ended long before the last {@link #check}; null if there is none. */
+    @Nullable
+    String problem() {
+        return problem;
     }
 
     /** An attempt gets as much time as all before it took, so that a large transaction is not aborted again and again. */

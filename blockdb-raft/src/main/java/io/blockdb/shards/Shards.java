@@ -10,6 +10,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Transactions;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.db.duty.Duty;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.RaftMember;
@@ -58,7 +59,10 @@ public final class Shards {
         this.coordinator = new TwoPhaseCoordinator(router, config.nodeId(), micros);
         this.reads = new CrossShardReads(router, coordinator);
         InDoubtResolver resolver = new InDoubtResolver(micros);
-        replicas.repeat(() -> resolver.check(led(), System.nanoTime()));
+        replicas.start(new Duty(
+                "open_transactions",
+                "ending abandoned transactions",
+                () -> ShardedMember.result(resolver.check(led(), System.nanoTime()), resolver.problem())));
     }
 
     private final class ClusterRouter implements ShardRouter {

@@ -40,8 +40,10 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
@@ -177,6 +179,26 @@ final class ProtocolTest extends WithThreeShards {
         resolver.check(List.of(shards.shard(1)), 1_000_000_000);
         assertEquals(List.of(), shards.openParts());
         refused(Reason.TRANSACTION_ENDED, () -> shards.coordinator.commit("t", 1, shards.puts("new", "0a")));
+    }
+
+    @Test
+    void aPartThatCannotBeEndedIsReportedUntilItEnds() throws IOException {
+        shards.prepare("t", 1, shards.puts("new", "0a", "1a"));
+        ShardRouter cut = shards.router((call, delivery) -> {
+            throw new IOException("no leader");
+        });
+        List<LocalParticipant> alone =
+                List.of(new LocalParticipant(1, shards.ledger(1), () -> CompletableFuture.completedFuture(null), cut));
+        InDoubtResolver resolver = new InDoubtResolver(() -> 1);
+        resolver.check(alone, 0);
+        resolver.check(alone, TimeUnit.SECONDS.toNanos(30));
+        assertNull(resolver.problem());
+        resolver.check(alone, TimeUnit.SECONDS.toNanos(32));
+        assertTrue(resolver.problem().startsWith("transaction t still locks keys in shard 1"), resolver.problem());
+
+        resolver.check(List.of(shards.shard(1)), TimeUnit.SECONDS.toNanos(33));
+        resolver.check(List.of(shards.shard(1)), TimeUnit.SECONDS.toNanos(34));
+        assertNull(resolver.problem());
     }
 
     @Test

@@ -34,10 +34,16 @@ public final class Balancer {
     /** A change of the leader holds up writes, so a shard has one at most this often. */
     private static final long LEAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** Members refuse a move during an election or another move. So a move is reported once it has failed for this long. */
+    private static final long FAILING_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private final Calls calls;
     private final Map<Integer, Long> handedOverAt = new HashMap<>();
     private Set<RebalanceMove> before = Set.of();
     private final Set<RebalanceMove> announced = new HashSet<>();
+    private final Map<RebalanceMove, Failure> failures = new HashMap<>();
+
+    private record Failure(long since, String message) {}
 
     public Balancer(Calls calls) {
         this.calls = calls;
@@ -68,7 +74,17 @@ public final class Balancer {
         }
         before = Set.copyOf(possible);
         announced.retainAll(before);
+        failures.keySet().retainAll(before);
         return !touched.isEmpty();
+    }
+
+    /** Why a move has been failing for a minute; null if none has. */
+    public @Nullable String problem() {
+        return failures.values().stream()
+                .filter(failure -> System.nanoTime() - failure.since() > FAILING_NANOS)
+                .map(Failure::message)
+                .findFirst()
+                .orElse(null);
     }
 
     private boolean isTooSoon(RebalanceMove move) {
@@ -99,9 +115,13 @@ public final class Balancer {
                     leading.handOver(shard, nodeId);
                 }
             }
+            failures.remove(move);
         } catch (IOException e) {
-            LOG.atLevel(level)
-                    .log("shard {}: {} on {} will be tried again: {}", shard, move.kind(), nodeId, e.getMessage());
+            String message =
+                    "shard " + shard + ": " + move.kind() + " on " + nodeId + " will be tried again: " + e.getMessage();
+            LOG.atLevel(level).log(message);
+            failures.compute(
+                    move, (same, first) -> new Failure(first == null ? System.nanoTime() : first.since(), message));
         }
     }
 }

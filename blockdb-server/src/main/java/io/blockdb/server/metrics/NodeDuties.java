@@ -61,7 +61,12 @@ public final class NodeDuties implements AutoCloseable {
 
     /** How the duties of the whole server are doing. */
     public List<Located> serverStatus() {
-        return located(null, ofServer.status());
+        List<DutyStatus> all = new ArrayList<>(ofServer.status());
+        NodeShards shards = node.shards();
+        if (shards != null) {
+            all.addAll(shards.duties());
+        }
+        return located(null, all);
     }
 
     /**
@@ -70,7 +75,7 @@ public final class NodeDuties implements AutoCloseable {
      * @throws IOException if this server does not have it open
      */
     public List<Located> shardStatus(int shard) throws IOException {
-        List<DutyStatus> all = new ArrayList<>(node.ledger(shard).database().duties());
+        List<DutyStatus> all = new ArrayList<>(node.ledger(shard).duties());
         all.addAll(ofShard(shard).status());
         return located(node.shards() == null ? null : shard, all);
     }

@@ -3,6 +3,7 @@ package io.blockdb.server.node;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.Principals;
 import io.blockdb.db.Stats;
@@ -135,6 +136,15 @@ public interface Node extends Replica, AutoCloseable {
      */
     default ClusterHealth clusterHealth(boolean fresh) {
         return ClusterHealth.ALONE;
+    }
+
+    /**
+     * How the duties of this node's database and of its replication are doing.
+     *
+     * @throws UnavailableException if there is no database now
+     */
+    default List<DutyStatus> duties() throws UnavailableException {
+        return database().duties();
     }
 
     /** The name of this node. */

@@ -1,6 +1,7 @@
 package io.blockdb.server.node;
 
 import io.blockdb.db.Commit;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Principals;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.RaftMember;
@@ -121,6 +122,12 @@ public final class NodeShards {
 
     void close() throws IOException {
         created.join().replicas().close();
+    }
+
+    /** As {@link ShardedMember#duties}; empty unless the replicas are open. */
+    public List<DutyStatus> duties() {
+        ShardedMember replicas = running();
+        return replicas == null ? List.of() : replicas.duties();
     }
 
     /** The number of shards. */

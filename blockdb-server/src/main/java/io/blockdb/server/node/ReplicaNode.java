@@ -3,6 +3,7 @@ package io.blockdb.server.node;
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.Checkpoint;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +79,12 @@ abstract class ReplicaNode extends LocalNode {
     @Override
     public BlockDb database() throws UnavailableException {
         return member().openDatabase();
+    }
+
+    @Override
+    public List<DutyStatus> duties() throws UnavailableException {
+        return Stream.concat(database().duties().stream(), member().duties().stream())
+                .toList();
     }
 
     @Override

@@ -47,6 +47,11 @@ public final class Duties {
         stopping.forEach(Duty::stop);
     }
 
+    /** As {@link Duty#cancel} for all duties. */
+    public void cancel() {
+        all.forEach(Duty::cancel);
+    }
+
     /** As {@link Duty#interrupt} for all duties. */
     public void interrupt() {
         all.forEach(Duty::interrupt);

@@ -418,7 +418,8 @@ public final class Duty {
         return status(finding(), 0).problem();
     }
 
-    DutyStatus status() {
+    /** How the duty is doing. Waits for no step. */
+    public DutyStatus status() {
         long behind;
         try {
             behind = backlog.count();

@@ -545,9 +545,8 @@
             </dependency>
           </dependencies>
         </plugin>
-        <!-- What each program is made of, for those who look for libraries with known holes; the same bytes from the same
-             sources. Only where a program is packaged, and not with mvn -o: the goal declares that it must be online, and Maven
-             then leaves it out. -->
+        <!-- Lists the libraries of each program, for scanners of vulnerabilities. It needs the network and takes a third
+             of the build's time, so only the profile release runs it. -->
         <plugin>
           <groupId>org.cyclonedx</groupId>
           <artifactId>cyclonedx-maven-plugin</artifactId>

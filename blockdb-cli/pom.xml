@@ -14,6 +14,7 @@
 
   <properties>
     <blockdb.distribution>${project.basedir}/../target</blockdb.distribution>
+    <blockdb.release>false</blockdb.release>
     <!-- These tests often wait for servers, so a third JVM fills the two cores. -->
     <forkCount>3</forkCount>
   </properties>
@@ -106,8 +107,7 @@
         <configuration>
           <systemPropertyVariables>
             <blockdb.distribution>${blockdb.distribution}/blockdb</blockdb.distribution>
-            <!-- Offline there is no bill of materials, because its plugin requires the network. -->
-            <blockdb.maven>offline=${settings.offline}</blockdb.maven>
+            <blockdb.release>${blockdb.release}</blockdb.release>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -185,10 +185,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.cyclonedx</groupId>
-        <artifactId>cyclonedx-maven-plugin</artifactId>
-      </plugin>
       <!-- Empties the folder first, because the assembly plugin only adds files, and old jars and class-data archives must not stay. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -262,6 +258,20 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>release</id>
+      <properties>
+        <blockdb.release>true</blockdb.release>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Tries the distribution with the clients of Redis that are not written in Java. -->
     <profile>
       <id>redis-clients</id>

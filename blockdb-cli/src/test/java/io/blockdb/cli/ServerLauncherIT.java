@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;
@@ -333,8 +334,9 @@ final class ServerLauncherIT {
     }
 
     @Test
-    void shipsABillOfMaterials() throws Exception {
-        assumeFalse("offline=true".equals(System.getProperty("blockdb.maven")), "Maven makes none with -o");
+    @Tag("full")
+    void aReleaseShipsABillOfMaterials() throws Exception {
+        assumeTrue(Boolean.getBoolean("blockdb.release"), "only the profile release makes a bill of materials");
         String server = Files.readString(DISTRIBUTION.resolve("share/sbom/blockdb-server.cdx.json"));
         String line = Files.readString(DISTRIBUTION.resolve("share/sbom/blockdb-cli.cdx.json"));
 

@@ -63,6 +63,7 @@
     <blockdb.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</blockdb.skipped>
 
     <archunit.version>1.5.0</archunit.version>
+    <awssdk.version>2.59.7</awssdk.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <chronicle-bytes.version>2026.4</chronicle-bytes.version>
     <errorprone.version>2.42.0</errorprone.version>
@@ -233,6 +234,37 @@
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-api</artifactId>
         <version>3.3.0</version>
+      </dependency>
+      <!-- The JDK's HTTP client sends the requests. The SDK finds sts by itself, to assume roles. -->
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${awssdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${awssdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>at.yawk.lz4</groupId>
@@ -432,6 +464,9 @@
           <configuration>
             <argLine>@{argLine} ${blockdb.jvm.tests} ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <environmentVariables>
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+            </environmentVariables>
             <systemPropertyVariables>
               <blockdb.full>${blockdb.full}</blockdb.full>
               <blockdb.soak>${blockdb.soak}</blockdb.soak>
@@ -446,6 +481,9 @@
           <configuration>
             <argLine>@{argLine} ${blockdb.jvm.tests} ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <environmentVariables>
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+            </environmentVariables>
             <systemPropertyVariables>
               <blockdb.full>${blockdb.full}</blockdb.full>
               <blockdb.soak>${blockdb.soak}</blockdb.soak>

@@ -70,6 +70,17 @@
       <scope>runtime</scope>
     </dependency>
 
+    <!-- Last on the class path, because most commands need none of its jars. -->
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sts</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- Tests run the same commands on a directory and on a server. -->
     <dependency>
       <groupId>io.blockdb</groupId>

@@ -24,7 +24,7 @@ class ArchitectureTest extends ModuleRules {
             Map.entry("signers", List.of("io", "proof", "tls")),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
-            Map.entry("bucket", List.of("io")),
+            Map.entry("bucket", List.of("io", "tls")),
             Map.entry("memtable", List.of("base")),
             Map.entry("sstable", List.of("base", "io")),
             Map.entry("ledger", List.of("base", "io", "proof")),
@@ -67,7 +67,7 @@ class ArchitectureTest extends ModuleRules {
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
             Map.entry("io", List.of("net.openhft..", "com.sun.nio.file..", "com.sun.management..")),
             Map.entry("tls", List.of("javax.net.ssl..")),
-            Map.entry("bucket", List.of("javax.xml.stream..")),
+            Map.entry("bucket", List.of("javax.net.ssl..", "javax.xml.stream..", "software.amazon.awssdk..")),
             Map.entry("signers", List.of("javax.net.ssl..", "com.fasterxml.jackson.core..")),
             Map.entry("sstable", List.of("net.jpountz..")),
             Map.entry("ledger", List.of("net.jpountz..")),

@@ -28,9 +28,9 @@ final class CommandLineIT {
     @Test
     void keepsCharactersUnderLangC() throws Exception {
         Outcome outcome = script("""
-                env -i LANG=C JAVA_HOME="$JAVA_HOME" PATH="$PATH" BLOCKDB_CDS=off \
+                env -i AWS_EC2_METADATA_DISABLED=true LANG=C JAVA_HOME="$JAVA_HOME" PATH="$PATH" BLOCKDB_CDS=off \
                     "$CLI" -d "$DIR" put "$(printf 'gr\\303\\266\\303\\237e')" "$(printf '\\342\\234\\223')" &&
-                env -i LANG=C JAVA_HOME="$JAVA_HOME" PATH="$PATH" BLOCKDB_CDS=off \
+                env -i AWS_EC2_METADATA_DISABLED=true LANG=C JAVA_HOME="$JAVA_HOME" PATH="$PATH" BLOCKDB_CDS=off \
                     "$CLI" -d "$DIR" get "$(printf 'gr\\303\\266\\303\\237e')" | od -An -tx1
                 """);
         assertEquals("", outcome.err());

@@ -29,6 +29,7 @@ final class Launched {
     static ProcessBuilder prepare(String... command) {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().clear();
+        builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");
         builder.environment()
                 .putAll(Map.of(
                         "LANG",

@@ -3,6 +3,7 @@ package io.blockdb.bucket;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -74,7 +75,7 @@ public interface Bucket {
 
     /**
      * Visits every version of the objects whose names start with {@code prefix}, also those that a later write or a
-     * delete hides. The order is not defined.
+     * delete hides. They come by name, and those with content newest first.
      */
     default void versions(String prefix, Visitor visitor) throws IOException {
         versions(prefix, "", visitor);
@@ -82,6 +83,43 @@ public interface Bucket {
 
     /** Likewise, for the names after {@code after}. The earlier ones cost no request. */
     void versions(String prefix, String after, Visitor visitor) throws IOException;
+
+    /** All versions of one object, in the order of {@link #versions}. */
+    default List<Version> versionsOf(String name) throws IOException {
+        List<Version> found = new ArrayList<>();
+        versions(name, version -> {
+            if (version.name().equals(name)) {
+                found.add(version);
+            }
+        });
+        return found;
+    }
+
+    /**
+     * Locks a version at least until a time, in compliance mode.
+     *
+     * @param version null for the current version
+     * @throws RefusedException if the version or the right is missing, or the bucket cannot lock
+     */
+    void renewLock(String name, @Nullable String version, Instant until) throws IOException;
+
+    /**
+     * Deletes versions with few requests. One that does not exist is no failure.
+     *
+     * @return those that a lock or a missing right protects. S3 does not say which of the two
+     */
+    List<Version> deleteVersions(List<Version> versions) throws IOException;
+
+    /**
+     * Tests whether the store encrypts a new object as the URL asks, lists its versions, and deletes them. No listing
+     * shows that object.
+     *
+     * @param prefix where to write the object; ends with a slash
+     * @return what is wrong and what to do about it, or null
+     * @throws IOException if the test has no result
+     */
+    @Nullable
+    String selfTest(String prefix) throws IOException;
 
     /**
      * Deletes all versions of an object. An object that does not exist is no failure.
@@ -96,12 +134,16 @@ public interface Bucket {
      * @param id for {@link #get}
      * @param deleteMarker whether it has no content, and only hides the versions before it
      * @param time when it was written, by the clock of the bucket; null in a directory
+     * @param size in bytes
+     * @param latest whether no other version hides it
      */
     record Version(
             String name,
             String id,
             boolean deleteMarker,
-            @Nullable Instant time) {}
+            @Nullable Instant time,
+            long size,
+            boolean latest) {}
 
     /**
      * What a version holds.
@@ -119,7 +161,22 @@ public interface Bucket {
 
     /** The bucket understood the request and refused it (HTTP status 4xx). Asking again does not help. */
     final class RefusedException extends IOException {
-        RefusedException(String message) {
+        private final boolean denied;
+
+        public RefusedException(String message, boolean denied) {
+            super(message);
+            this.denied = denied;
+        }
+
+        /** Whether the credentials are valid, but a missing right or a lock forbids the request. */
+        public boolean isDenied() {
+            return denied;
+        }
+    }
+
+    /** The bucket is busy, slow or out of reach. The same call may succeed later. */
+    final class UnavailableException extends IOException {
+        public UnavailableException(String message) {
             super(message);
         }
     }

@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 /**
  * Opens a {@link Bucket} by its URL: {@code s3://BUCKET/PREFIX}, or the path of a directory.
  *
- * <p>An S3 URL may end with {@code ?endpoint=URL&region=NAME&profile=NAME&timeout=SECONDS}. What it does not say comes
- * from the variables and files of the AWS tools. Credentials come only from there.
+ * <p>An S3 URL may end with {@code ?endpoint=URL&region=NAME&profile=NAME&timeout=SECONDS&kms_key=KEY}. What it does not
+ * say comes from the variables and files of the AWS tools. Only an S3 URL loads the AWS SDK.
  */
 public final class Buckets {
     /** The order of listings. */
@@ -47,9 +47,14 @@ public final class Buckets {
      *
      * @param variables the environment variables of the process
      * @throws IllegalArgumentException if the URL has the wrong form
+     * @throws IllegalStateException if it needs the AWS SDK, and the program lacks that
      */
     public static Bucket open(String url, Map<String, String> variables) {
         check(url);
+        if (isUrl(url) && Buckets.class.getResource("/software/amazon/awssdk/services/s3/S3Client.class") == null) {
+            throw new IllegalStateException(
+                    "an S3 URL needs the AWS SDK. Add software.amazon.awssdk:s3 to the dependencies of this program");
+        }
         return isUrl(url) ? new S3Bucket(S3Url.parse(url), variables) : directory(Environment.system(), Path.of(url));
     }
 

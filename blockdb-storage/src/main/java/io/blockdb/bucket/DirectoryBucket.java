@@ -13,7 +13,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
 /** A directory with one file for each object. A file gets its name when it is complete and synced. */
@@ -24,6 +28,9 @@ final class DirectoryBucket implements Bucket {
 
     private final FileSystem files;
     private final Path root;
+
+    /** Writes share it. A delete has it alone, because it removes unfinished files and empty directories. */
+    private final ReadWriteLock lock = new ReentrantReadWriteLock();
 
     DirectoryBucket(Environment environment, Path root) {
         this.files = environment.fileSystem();
@@ -38,14 +45,34 @@ final class DirectoryBucket implements Bucket {
     @Override
     public boolean put(String name, byte[] content, @Nullable Instant lockedUntil) throws IOException {
         if (lockedUntil != null) {
-            throw new RefusedException(root + " is a directory, which cannot lock objects. Use an S3 bucket");
+            throw cannotLock();
         }
         Path file = root.resolve(Buckets.checkName(name));
         Path directory = parent(file);
-        create(directory);
-        boolean written = !files.exists(file) && write(file, content);
-        files.syncDirectory(directory);
-        return written || (files.size(file) == content.length && Arrays.equals(get(name, content.length), content));
+        lock.readLock().lock();
+        try {
+            create(directory);
+            boolean written = !files.exists(file) && write(file, content);
+            files.syncDirectory(directory);
+            return written || (files.size(file) == content.length && Arrays.equals(get(name, content.length), content));
+        } finally {
+            lock.readLock().unlock();
+        }
+    }
+
+    @Override
+    public void renewLock(String name, @Nullable String version, Instant until) throws IOException {
+        throw cannotLock();
+    }
+
+    private RefusedException cannotLock() {
+        return new RefusedException(root + " is a directory, which cannot lock objects. Use an S3 bucket", false);
+    }
+
+    /** A directory has no versions, locks or encryption that could be wrong. */
+    @Override
+    public @Nullable String selfTest(String prefix) {
+        return null;
     }
 
     private void create(Path directory) throws IOException {
@@ -113,11 +140,19 @@ final class DirectoryBucket implements Bucket {
         return names;
     }
 
+    private List<String> childrenOf(Path directory) throws IOException {
+        try {
+            return files.list(directory);
+        } catch (NoSuchFileException deletedMeanwhile) {
+            return List.of();
+        }
+    }
+
     /** @param directory empty, or ends with a slash */
     private void collect(String directory, String prefix, String after, int limit, List<String> names)
             throws IOException {
         List<String> children = new ArrayList<>();
-        for (String child : files.list(root.resolve(directory))) {
+        for (String child : childrenOf(root.resolve(directory))) {
             String name = directory + child;
             if (name.startsWith(prefix) && Buckets.isName(child)) {
                 children.add(files.isDirectory(root.resolve(name)) ? name + "/" : name);
@@ -130,7 +165,7 @@ final class DirectoryBucket implements Bucket {
                 return;
             } else if (name.endsWith("/") && (later || after.startsWith(name))) {
                 collect(name, prefix, after, limit, names);
-            } else if (later) {
+            } else if (later && files.exists(root.resolve(name))) {
                 names.add(name);
             }
         }
@@ -142,27 +177,54 @@ final class DirectoryBucket implements Bucket {
                 !page.isEmpty();
                 page = list(prefix, page.get(page.size() - 1), PAGE)) {
             for (String name : page) {
-                visitor.visit(new Version(name, ONLY_VERSION, false, null));
+                long size;
+                try {
+                    size = files.size(root.resolve(name));
+                } catch (NoSuchFileException deletedMeanwhile) {
+                    continue;
+                }
+                visitor.visit(new Version(name, ONLY_VERSION, false, null, size, true));
             }
         }
     }
 
-    /** Also deletes what interrupted writes have left in the same directory, because it may be the same content. */
     @Override
     public void delete(String name) throws IOException {
-        Path file = root.resolve(Buckets.checkName(name));
-        Path directory = parent(file);
-        if (!files.isDirectory(directory)) {
-            return;
+        deleteFiles(List.of(name));
+    }
+
+    @Override
+    public List<Version> deleteVersions(List<Version> versions) throws IOException {
+        deleteFiles(versions.stream().map(Version::name).toList());
+        return List.of();
+    }
+
+    /** Also deletes what interrupted writes have left in the same directories, because it may be the same content. */
+    private void deleteFiles(List<String> names) throws IOException {
+        Set<Path> named = new TreeSet<>();
+        names.forEach(name -> named.add(root.resolve(Buckets.checkName(name))));
+        lock.writeLock().lock();
+        try {
+            for (Path directory :
+                    named.stream().map(DirectoryBucket::parent).distinct().toList()) {
+                if (files.isDirectory(directory)) {
+                    deleteIn(directory, named);
+                }
+            }
+        } finally {
+            lock.writeLock().unlock();
         }
+    }
+
+    private void deleteIn(Path directory, Set<Path> named) throws IOException {
         for (String child : files.list(directory)) {
-            if (child.startsWith(UNFINISHED)) {
+            if (child.startsWith(UNFINISHED) || named.contains(directory.resolve(child))) {
                 files.delete(directory.resolve(child));
             }
         }
-        if (files.exists(file)) {
-            files.delete(file);
-        }
         files.syncDirectory(directory);
+        for (Path empty = directory; !empty.equals(root) && files.list(empty).isEmpty(); empty = parent(empty)) {
+            files.delete(empty);
+        }
     }
 }

@@ -1,35 +1,65 @@
 package io.blockdb.bucket;
 
-import io.blockdb.bucket.S3HttpClient.Response;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiFunction;
+import javax.xml.stream.XMLStreamException;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.exception.RetryableException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.DeleteMarkerEntry;
+import software.amazon.awssdk.services.s3.model.EncodingType;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
+import software.amazon.awssdk.services.s3.model.ObjectLockMode;
+import software.amazon.awssdk.services.s3.model.ObjectLockRetentionMode;
+import software.amazon.awssdk.services.s3.model.ObjectVersion;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
+import software.amazon.awssdk.services.s3.model.S3Error;
+import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
+import software.amazon.awssdk.utils.Md5Utils;
+import software.amazon.awssdk.utils.StringUtils;
 
 /** A prefix of an S3 bucket. */
 final class S3Bucket implements Bucket {
     private static final int PAGE = 1000;
-    private static final int PAGE_BYTES_MAX = 8 << 20;
     private static final int PAGES_MAX = 100_000;
-    private static final int SHORT_ANSWER = 64 * 1024;
-    private static final byte[] NO_BODY = {};
+
+    /** No name of {@link #put} starts with a dot, so listings leave these objects out. */
+    private static final String SELF_TEST = ".self-test-";
+
+    /** Any other 404 is about the bucket, or comes from a server that is not S3. */
+    private static final Set<String> ABSENT = Set.of("NoSuchKey", "NoSuchVersion");
 
     private final S3Url url;
-    private final S3HttpClient calls;
+    private final @Nullable String kmsKey;
+    private final S3Connection connection;
 
     S3Bucket(S3Url url, Map<String, String> variables) {
         this.url = url;
-        this.calls = new S3HttpClient(url, variables);
+        this.kmsKey = url.options().get("kms_key");
+        this.connection = new S3Connection(url, variables);
     }
 
     @Override
@@ -37,74 +67,122 @@ final class S3Bucket implements Bucket {
         return url.toString();
     }
 
+    private String key(String name) {
+        return url.prefix() + name;
+    }
+
     @Override
     public boolean put(String name, byte[] content, @Nullable Instant lockedUntil) throws IOException {
-        Map<String, String> headers = new HashMap<>();
-        headers.put("if-none-match", "*");
-        headers.put("content-type", "application/octet-stream");
-        // A bucket with Object Lock refuses a write without it.
-        headers.put("content-md5", Base64.getEncoder().encodeToString(RequestSignature.digest("MD5", content)));
+        PutObjectRequest.Builder request = PutObjectRequest.builder().ifNoneMatch("*");
         if (lockedUntil != null) {
-            headers.put("x-amz-object-lock-mode", "COMPLIANCE");
-            headers.put(
-                    "x-amz-object-lock-retain-until-date",
-                    lockedUntil.truncatedTo(ChronoUnit.SECONDS).toString());
+            request.objectLockMode(ObjectLockMode.COMPLIANCE)
+                    .objectLockRetainUntilDate(lockedUntil.truncatedTo(ChronoUnit.SECONDS));
         }
-        Response response = calls.send("PUT", Buckets.checkName(name), Map.of(), headers, content, SHORT_ANSWER);
-        if (response.status() != 412) {
-            response.require();
+        try {
+            upload(Buckets.checkName(name), content, request);
             return true;
+        } catch (RefusedException e) {
+            if (S3Connection.status(e) != 412) {
+                throw e;
+            }
+            // An earlier attempt may have stored it, and lost the answer.
+            return Arrays.equals(download(name, null, content.length).bytes(), content);
         }
-        // An earlier attempt may have stored it, and lost the answer.
-        Response there = calls.send("GET", name, Map.of(), Map.of(), NO_BODY, content.length);
-        boolean longer = there.status() == 200 && there.body() == null;
-        return !longer && Arrays.equals(there.require(), content);
+    }
+
+    private PutObjectResponse upload(String name, byte[] content, PutObjectRequest.Builder request) throws IOException {
+        // A bucket with Object Lock refuses a write without a checksum.
+        request.bucket(url.bucket()).key(key(name)).contentMD5(Md5Utils.md5AsBase64(content));
+        if (kmsKey != null) {
+            request.serverSideEncryption(ServerSideEncryption.AWS_KMS).ssekmsKeyId(kmsKey);
+        }
+        RequestBody body = RequestBody.fromContentProvider(
+                () -> new ByteArrayInputStream(content), content.length, "application/octet-stream");
+        return connection.call("PUT " + url + "/" + name, s3 -> s3.putObject(request.build(), body));
     }
 
     @Override
     public @Nullable Content read(String name, @Nullable String version, int limit) throws IOException {
-        Map<String, String> query = version == null ? Map.of() : Map.of("versionId", version);
-        Response response = calls.send("GET", Buckets.checkName(name), query, Map.of(), NO_BODY, limit);
-        if (isAbsent(response)) {
+        try {
+            return download(Buckets.checkName(name), version, limit);
+        } catch (RefusedException e) {
+            requireAbsent(e);
             return null;
         }
-        return new Content(response.status() == 200 ? response.body() : response.require(), lockedUntil(response));
+    }
+
+    private static void requireAbsent(RefusedException e) throws RefusedException {
+        if (!ABSENT.contains(S3Connection.code(e))) {
+            throw e;
+        }
+    }
+
+    private Content download(String name, @Nullable String version, int limit) throws IOException {
+        return connection.call(
+                "GET " + url + "/" + name,
+                s3 -> s3.getObject(
+                        request -> request.bucket(url.bucket()).key(key(name)).versionId(version),
+                        (head, body) -> new Content(bytes(body, head.contentLength(), limit), lockedUntil(head))));
+    }
+
+    /** Returns null if there are more than the limit. A known length saves a second copy in the heap. */
+    private static byte @Nullable [] bytes(InputStream body, @Nullable Long length, int limit) {
+        try (body) {
+            if (length != null && length > limit) {
+                return null;
+            }
+            byte[] bytes = length == null ? body.readNBytes(limit) : new byte[length.intValue()];
+            if (length != null) {
+                new DataInputStream(body).readFully(bytes);
+            }
+            return body.read() < 0 ? bytes : null;
+        } catch (IOException e) {
+            throw RetryableException.create("the answer broke off", e);
+        }
     }
 
     /** Whoever has the right can lift a lock in governance mode, or a legal hold. */
-    private static @Nullable Instant lockedUntil(Response response) throws IOException {
-        Optional<String> until = response.headers().firstValue("x-amz-object-lock-retain-until-date");
-        if (until.isEmpty()
-                || !response.headers().allValues("x-amz-object-lock-mode").equals(List.of("COMPLIANCE"))) {
-            return null;
-        }
-        try {
-            return Instant.parse(until.get());
-        } catch (DateTimeParseException malformed) {
-            throw new IOException(response.what() + " failed: the end of its lock is not a time", malformed);
-        }
+    private static @Nullable Instant lockedUntil(GetObjectResponse head) {
+        return head.objectLockMode() == ObjectLockMode.COMPLIANCE ? head.objectLockRetainUntilDate() : null;
     }
 
-    /** Any other 404 is about the bucket, or comes from a server that is not S3. */
-    private static boolean isAbsent(Response response) {
-        return response.is("NoSuchKey") || response.is("NoSuchVersion");
+    @Override
+    public void renewLock(String name, @Nullable String version, Instant until) throws IOException {
+        String key = key(Buckets.checkName(name));
+        Instant end = until.truncatedTo(ChronoUnit.SECONDS);
+        try {
+            connection.call(
+                    "locking " + url + "/" + name,
+                    s3 -> s3.putObjectRetention(request -> request.bucket(url.bucket())
+                            .key(key)
+                            .versionId(version)
+                            .retention(lock -> lock.mode(ObjectLockRetentionMode.COMPLIANCE)
+                                    .retainUntilDate(end))));
+        } catch (RefusedException e) {
+            // S3 also refuses to shorten a lock.
+            Instant locked = download(name, version, 0).lockedUntil();
+            if (locked == null || locked.isBefore(end)) {
+                throw e;
+            }
+        }
     }
 
     @Override
     public List<String> list(String prefix, String after, int limit) throws IOException {
-        Map<String, String> query = new HashMap<>(Map.of("list-type", "2", "prefix", url.prefix() + prefix));
-        if (!after.isEmpty()) {
-            query.put("start-after", url.prefix() + after);
-        }
+        ListObjectsV2Request.Builder request = ListObjectsV2Request.builder()
+                .bucket(url.bucket())
+                .prefix(key(prefix))
+                .startAfter(after.isEmpty() ? null : key(after));
         List<String> names = new ArrayList<>();
         for (int pages = 0; pages < PAGES_MAX; pages++) {
             // In a bucket with versions, SeaweedFS repeats the name after which it should begin.
-            query.put("max-keys", Integer.toString(Math.min(PAGE - 1, limit - names.size()) + 1));
-            XmlElement page = page(query, "ListBucketResult");
-            for (XmlElement object : page.all("Contents")) {
-                String name = name(object, prefix);
+            request.maxKeys(Math.min(PAGE - 1, limit - names.size()) + 1);
+            ListObjectsV2Response page = page((s3, encoding) ->
+                    s3.listObjectsV2(request.encodingType(encoding).build()));
+            for (S3Object object : page.contents()) {
+                String name = name(object.key(), prefix);
                 String before = names.isEmpty() ? after : names.get(names.size() - 1);
-                if (name == null || name.equals(before)) {
+                if (!Buckets.isName(name) || name.equals(before)) {
                     continue;
                 }
                 if (Buckets.ORDER.compare(name, before) < 0) {
@@ -115,45 +193,81 @@ final class S3Bucket implements Bucket {
                     return names;
                 }
             }
-            if (!page.text("IsTruncated").equals("true")) {
+            if (!Boolean.TRUE.equals(page.isTruncated())) {
                 return names;
             }
-            String token = page.text("NextContinuationToken");
-            if (token.isEmpty() || token.equals(query.put("continuation-token", token))) {
+            String token = page.nextContinuationToken();
+            if (StringUtils.isEmpty(token) || token.equals(request.build().continuationToken())) {
+                break;
+            }
+            request.continuationToken(token);
+        }
+        throw endless();
+    }
+
+    /** Leaves out what {@link #put} cannot have written, such as the folder that a console has made. */
+    @Override
+    public void versions(String prefix, String after, Visitor visitor) throws IOException {
+        allVersions(prefix, after, version -> {
+            if (Buckets.isName(version.name())) {
+                visitor.visit(version);
+            }
+        });
+    }
+
+    private void allVersions(String prefix, String after, Visitor visitor) throws IOException {
+        ListObjectVersionsRequest.Builder request = ListObjectVersionsRequest.builder()
+                .bucket(url.bucket())
+                .prefix(key(prefix))
+                .keyMarker(after.isEmpty() ? null : key(after));
+        for (int pages = 0; pages < PAGES_MAX; pages++) {
+            ListObjectVersionsResponse page = page((s3, encoding) ->
+                    s3.listObjectVersions(request.encodingType(encoding).build()));
+            for (Version version : versionsIn(page, prefix)) {
+                if (version.time() == null) {
+                    throw new IOException("the listing of " + url + " has a version without a time");
+                } else if (Buckets.ORDER.compare(version.name(), after) > 0) {
+                    visitor.visit(version);
+                }
+            }
+            if (!Boolean.TRUE.equals(page.isTruncated())) {
+                return;
+            }
+            ListObjectVersionsRequest before = request.build();
+            request.keyMarker(page.nextKeyMarker()).versionIdMarker(StringUtils.trimToNull(page.nextVersionIdMarker()));
+            if (request.build().equals(before)) {
                 break;
             }
         }
         throw endless();
     }
 
-    @Override
-    public void versions(String prefix, String after, Visitor visitor) throws IOException {
-        Map<String, String> query = new HashMap<>(Map.of("versions", "", "prefix", url.prefix() + prefix));
-        if (!after.isEmpty()) {
-            query.put("key-marker", url.prefix() + after);
+    private List<Version> versionsIn(ListObjectVersionsResponse page, String prefix) {
+        List<Version> found = new ArrayList<>();
+        for (DeleteMarkerEntry each : page.deleteMarkers()) {
+            boolean latest = Boolean.TRUE.equals(each.isLatest());
+            found.add(
+                    new Version(name(each.key(), prefix), id(each.versionId()), true, each.lastModified(), 0, latest));
         }
-        for (int pages = 0; pages < PAGES_MAX; pages++) {
-            XmlElement page = page(query, "ListVersionsResult");
-            for (XmlElement element : page.children()) {
-                boolean marker = element.name().equals("DeleteMarker");
-                String name = marker || element.name().equals("Version") ? name(element, prefix) : null;
-                if (name != null && Buckets.ORDER.compare(name, after) > 0) {
-                    String id = element.text("VersionId");
-                    visitor.visit(new Version(name, id.isEmpty() ? "null" : id, marker, time(element)));
-                }
-            }
-            if (!page.text("IsTruncated").equals("true")) {
-                return;
-            }
-            Map<String, String> before = Map.copyOf(query);
-            query.put("key-marker", page.text("NextKeyMarker"));
-            query.put("version-id-marker", page.text("NextVersionIdMarker"));
-            query.remove("version-id-marker", "");
-            if (query.equals(before)) {
-                break;
-            }
+        for (ObjectVersion each : page.versions()) {
+            boolean latest = Boolean.TRUE.equals(each.isLatest());
+            long size = Objects.requireNonNullElse(each.size(), 0L);
+            found.add(new Version(
+                    name(each.key(), prefix), id(each.versionId()), false, each.lastModified(), size, latest));
         }
-        throw endless();
+        found.sort(Comparator.comparing(Version::name, Buckets.ORDER));
+        return found;
+    }
+
+    private static String id(@Nullable String given) {
+        return given == null || given.isEmpty() ? "null" : given;
+    }
+
+    /** Empty for a key that was not asked for. */
+    private String name(@Nullable String key, String prefix) {
+        return key != null && key.startsWith(key(prefix))
+                ? key.substring(url.prefix().length())
+                : "";
     }
 
     private IOException endless() {
@@ -161,77 +275,129 @@ final class S3Bucket implements Bucket {
     }
 
     /** A name can have characters that XML cannot. Servers differ in how they escape names, so that is asked for last. */
-    private XmlElement page(Map<String, String> query, String root) throws IOException {
-        byte[] plain = listing(query);
+    private <T> T page(BiFunction<S3Client, @Nullable EncodingType, T> request) throws IOException {
         try {
-            return XmlElement.parse(plain, root);
-        } catch (IOException unreadable) {
-            Map<String, String> escaping = new HashMap<>(query);
-            escaping.put("encoding-type", "url");
-            XmlElement page = XmlElement.parse(listing(escaping), root);
-            if (page.text("EncodingType").equals("url")) {
-                unescapeNames(page);
+            return connection.call("listing " + url, s3 -> request.apply(s3, null));
+        } catch (IOException e) {
+            if (!S3Connection.hasCause(e, XMLStreamException.class)) {
+                throw e;
             }
-            return page;
-        }
-    }
-
-    private byte[] listing(Map<String, String> query) throws IOException {
-        return calls.send("GET", "", query, Map.of(), NO_BODY, PAGE_BYTES_MAX).require();
-    }
-
-    private void unescapeNames(XmlElement element) throws IOException {
-        if (element.name().equals("Key") || element.name().equals("NextKeyMarker")) {
-            StringBuilder name = element.content();
-            try {
-                name.replace(0, name.length(), URLDecoder.decode(name.toString(), StandardCharsets.UTF_8));
-            } catch (IllegalArgumentException e) {
-                throw new IOException("the listing of " + url + " has a name that is escaped wrongly", e);
-            }
-        }
-        for (XmlElement child : element.children()) {
-            unescapeNames(child);
-        }
-    }
-
-    /** Returns null for what {@link #put} cannot have written, such as the folder that a console has made. */
-    private @Nullable String name(XmlElement object, String prefix) {
-        String key = object.text("Key");
-        String name = key.startsWith(url.prefix() + prefix)
-                ? key.substring(url.prefix().length())
-                : "";
-        return Buckets.isName(name) ? name : null;
-    }
-
-    private Instant time(XmlElement version) throws IOException {
-        try {
-            return Instant.parse(version.text("LastModified"));
-        } catch (DateTimeParseException malformed) {
-            throw new IOException("the listing of " + url + " has a version without a time", malformed);
+            return connection.call("listing " + url, s3 -> request.apply(s3, EncodingType.URL));
         }
     }
 
     @Override
     public void delete(String name) throws IOException {
-        for (String id : ids(Buckets.checkName(name))) {
-            Response response = calls.send("DELETE", name, Map.of("versionId", id), Map.of(), NO_BODY, SHORT_ANSWER);
-            if (!isAbsent(response)) {
-                response.require();
-            }
+        List<Version> versions = versionsOf(Buckets.checkName(name));
+        // Oldest first, so that an interrupted delete uncovers no older content.
+        for (int i = versions.size() - 1; i >= 0; i--) {
+            deleteVersion(versions.get(i));
         }
-        if (!ids(name).isEmpty()) {
+        if (!versionsOf(name).isEmpty()) {
             throw new IOException(url + "/" + name + " still has a version after all its versions were deleted");
         }
     }
 
-    /** Oldest first, so that an interrupted delete uncovers no older content. */
-    private List<String> ids(String name) throws IOException {
-        List<String> ids = new ArrayList<>();
-        versions(name, version -> {
-            if (version.name().equals(name)) {
-                ids.add(0, version.id());
+    private void deleteVersion(Version version) throws IOException {
+        try {
+            connection.call(
+                    "DELETE " + url + "/" + version.name(),
+                    s3 -> s3.deleteObject(request -> request.bucket(url.bucket())
+                            .key(key(version.name()))
+                            .versionId(version.id())));
+        } catch (RefusedException e) {
+            requireAbsent(e);
+        }
+    }
+
+    @Override
+    public List<Version> deleteVersions(List<Version> versions) throws IOException {
+        List<Version> refused = new ArrayList<>();
+        for (int from = 0; from < versions.size(); from += PAGE) {
+            List<Version> batch = versions.subList(from, Math.min(versions.size(), from + PAGE));
+            try {
+                refused.addAll(deleteBatch(batch));
+            } catch (IOException e) {
+                if (!S3Connection.isPermanent(e)) {
+                    throw e;
+                }
+                refused.addAll(deleteEach(batch));
             }
-        });
-        return ids;
+        }
+        return refused;
+    }
+
+    private List<Version> deleteBatch(List<Version> batch) throws IOException {
+        List<ObjectIdentifier> objects = batch.stream()
+                .map(each -> ObjectIdentifier.builder()
+                        .key(key(each.name()))
+                        .versionId(each.id())
+                        .build())
+                .toList();
+        List<S3Error> errors = connection
+                .call(
+                        "deleting in " + url,
+                        s3 -> s3.deleteObjects(request -> request.bucket(url.bucket())
+                                .delete(all -> all.objects(objects).quiet(true))))
+                .errors();
+        List<Version> refused = new ArrayList<>();
+        for (S3Error error : errors) {
+            List<Version> meant = batch.stream()
+                    .filter(each -> key(each.name()).equals(error.key()))
+                    .filter(each ->
+                            StringUtils.isEmpty(error.versionId()) || each.id().equals(error.versionId()))
+                    .toList();
+            refused.addAll("AccessDenied".equals(error.code()) && meant.size() == 1 ? meant : deleteEach(meant));
+        }
+        return refused.stream().distinct().toList();
+    }
+
+    private List<Version> deleteEach(List<Version> versions) throws IOException {
+        List<Version> refused = new ArrayList<>();
+        for (Version version : versions) {
+            try {
+                deleteVersion(version);
+            } catch (RefusedException e) {
+                // Some stores call the delete of a locked version an invalid request.
+                if (!e.isDenied() && !S3Connection.code(e).equals("InvalidRequest")) {
+                    throw e;
+                }
+                refused.add(version);
+            }
+        }
+        return refused;
+    }
+
+    /** Each test has an object of its own, because that of an earlier one may be locked for years. */
+    @Override
+    public @Nullable String selfTest(String prefix) throws IOException {
+        String name = prefix + SELF_TEST + UUID.randomUUID();
+        byte[] content = "BlockDB has tested whether this object can be deleted.\n".getBytes(UTF_8);
+        ServerSideEncryption encryption =
+                upload(name, content, PutObjectRequest.builder()).serverSideEncryption();
+        String unlisted = url + " does not list the versions of objects, so erased values would stay in it. Use a store"
+                + " that does, and allow s3:ListBucketVersions";
+        List<Version> versions = new ArrayList<>();
+        try {
+            allVersions(name, "", versions::add);
+        } catch (IOException e) {
+            if (!S3Connection.isPermanent(e)) {
+                throw e;
+            }
+            return unlisted + ": " + e.getMessage();
+        }
+        if (versions.isEmpty()) {
+            return unlisted;
+        }
+        List<Version> left = deleteEach(versions);
+        allVersions(name, "", left::add);
+        if (!left.isEmpty()) {
+            return url + " does not delete a new object below " + prefix + ", so erased values would stay in it. Remove"
+                    + " the default retention of the bucket, and allow s3:DeleteObjectVersion";
+        }
+        return kmsKey == null || encryption == ServerSideEncryption.AWS_KMS
+                ? null
+                : url
+                        + " does not confirm that it encrypts with the kms_key. Use a store with KMS, or remove the option";
     }
 }

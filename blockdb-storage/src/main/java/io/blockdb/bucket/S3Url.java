@@ -14,7 +14,7 @@ import java.util.Map;
  */
 record S3Url(String bucket, String prefix, Map<String, String> options) {
     private static final String SCHEME = "s3://";
-    private static final List<String> OPTIONS = List.of("endpoint", "region", "profile", "timeout");
+    private static final List<String> OPTIONS = List.of("endpoint", "region", "profile", "timeout", "kms_key");
 
     /** No message repeats the URL, because a user may have put a secret into it. */
     static S3Url parse(String url) {
@@ -41,6 +41,9 @@ record S3Url(String bucket, String prefix, Map<String, String> options) {
         }
         if (!options.getOrDefault("timeout", "1").matches("[1-9][0-9]{0,3}")) {
             throw new IllegalArgumentException("the timeout of an S3 URL is a number of seconds from 1 to 9999");
+        }
+        if (!options.getOrDefault("kms_key", "1").matches("[A-Za-z0-9:/_.-]{1,2048}")) {
+            throw new IllegalArgumentException("the kms_key of an S3 URL is the id, the ARN or the alias of a key");
         }
         if (options.containsKey("endpoint")) {
             endpoint(options.get("endpoint"));

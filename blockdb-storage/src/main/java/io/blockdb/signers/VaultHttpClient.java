@@ -5,7 +5,6 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.blockdb.io.LimitedBodySubscriber;
-import io.blockdb.tls.PemFile;
 import io.blockdb.tls.TlsStores;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,10 +15,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -27,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -181,22 +177,10 @@ final class VaultHttpClient {
             HttpClient.Builder builder =
                     HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(timeout);
             if (authorities != null) {
-                builder.sslContext(trusting(authorities));
+                builder.sslContext(TlsStores.trusting(authorities));
             }
             client = builder.build();
         }
         return client;
-    }
-
-    private static SSLContext trusting(Path file) throws IOException {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, TlsStores.trustManagers(PemFile.read(file).certificates()), null);
-            return context;
-        } catch (FileSystemException e) {
-            throw new IOException("the file of authorities " + file + " is missing or cannot be read", e);
-        } catch (GeneralSecurityException e) {
-            throw new IOException("the authorities in " + file + " cannot be used: " + e.getMessage(), e);
-        }
     }
 }

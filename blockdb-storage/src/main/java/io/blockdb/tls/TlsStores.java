@@ -1,6 +1,8 @@
 package io.blockdb.tls;
 
 import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -8,6 +10,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
@@ -42,5 +45,18 @@ public final class TlsStores {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         return store;
+    }
+
+    /** For a client that trusts only the authorities in a PEM file. */
+    public static SSLContext trusting(Path file) throws IOException {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, trustManagers(PemFile.read(file).certificates()), null);
+            return context;
+        } catch (FileSystemException e) {
+            throw new IOException("the file of authorities " + file + " is missing or cannot be read", e);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("the authorities in " + file + " cannot be used: " + e.getMessage(), e);
+        }
     }
 }

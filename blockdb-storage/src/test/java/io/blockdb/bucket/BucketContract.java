@@ -95,4 +95,18 @@ abstract class BucketContract {
             assertThrows(IllegalArgumentException.class, () -> bucket.put(name, bytes("")), name);
         }
     }
+
+    @Test
+    void deletesListedVersionsTogether() throws Exception {
+        Bucket bucket = newBucket();
+        for (String name : List.of("a/1", "a/b/<&>", "c")) {
+            bucket.put(name, bytes(name));
+        }
+        List<Bucket.Version> listed = versions(bucket, "a/");
+        assertEquals(List.of(3L, 7L), listed.stream().map(Bucket.Version::size).toList());
+        assertEquals(List.of(), bucket.deleteVersions(listed));
+        assertEquals(List.of(), bucket.deleteVersions(listed));
+        assertNull(bucket.selfTest("a/"));
+        assertEquals(List.of("c"), bucket.list("", "", 10));
+    }
 }

@@ -1,7 +1,12 @@
 package io.blockdb.bucket;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DirectoryBucketTest extends BucketContract {
@@ -11,5 +16,12 @@ class DirectoryBucketTest extends BucketContract {
     @Override
     Bucket newBucket() {
         return Buckets.open(directory.resolve("new/bucket").toString(), Map.of());
+    }
+
+    @Test
+    void leavesNoEmptyDirectory() throws IOException {
+        newBucket().put("a/b/c", bytes(""));
+        newBucket().delete("a/b/c");
+        assertFalse(Files.exists(directory.resolve("new/bucket/a")));
     }
 }

@@ -64,6 +64,9 @@ abstract class S3Contract extends BucketContract {
         assertEquals(
                 List.of(true, false, false),
                 versions.stream().map(Bucket.Version::deleteMarker).toList());
+        assertEquals(
+                List.of(true, false, false),
+                versions.stream().map(Bucket.Version::latest).toList());
         assertArrayEquals(bytes("first"), bucket.get("a", versions.get(2).id(), 10));
         bucket.delete("a");
         assertEquals(List.of(), versions(bucket, ""));
@@ -107,8 +110,9 @@ abstract class S3Contract extends BucketContract {
         Bucket foreign = Buckets.open(
                 server().url(server().newBucket(false), "p"),
                 Map.of("AWS_ACCESS_KEY_ID", "other", "AWS_SECRET_ACCESS_KEY", "hush"));
-        String message = assertThrows(Bucket.RefusedException.class, () -> foreign.get("a", 10))
-                .getMessage();
+        Bucket.RefusedException refusal = assertThrows(Bucket.RefusedException.class, () -> foreign.get("a", 10));
+        assertFalse(refusal.isDenied());
+        String message = refusal.getMessage();
         assertTrue(message.contains("403") && !message.contains("hush"), message);
     }
 
@@ -161,6 +165,25 @@ abstract class S3Contract extends BucketContract {
                 assertArrayEquals(bytes("the whole content"), bucket.get(fault.name(), 100));
                 assertEquals(1, versions(bucket, fault.name()).size());
             }
+            for (Fault lasting : List.of(Fault.UNAVAILABLE, Fault.LOST_ANSWER)) {
+                proxy.decide(request -> lasting);
+                assertThrows(Bucket.UnavailableException.class, () -> bucket.get("a", 100));
+            }
         }
+    }
+
+    @Test
+    void aLockOnlyGrowsAndOutlastsABatchOfDeletes() throws Exception {
+        Bucket bucket = Buckets.open(server().url(server().newBucket(true), "p"), S3Server.VARIABLES);
+        assertNull(bucket.selfTest("values/"));
+        Instant until = Instant.now().plusSeconds(7200).truncatedTo(ChronoUnit.SECONDS);
+        bucket.put("a", bytes("kept"), until.minusSeconds(3600));
+        bucket.put("b", bytes("open"));
+        bucket.renewLock("a", null, until);
+        bucket.renewLock("a", bucket.versionsOf("a").get(0).id(), until.minusSeconds(60));
+        assertEquals(until, bucket.read("a", null, 0).lockedUntil());
+        assertThrows(Bucket.RefusedException.class, () -> bucket.renewLock("c", null, until));
+        assertEquals(bucket.versionsOf("a"), bucket.deleteVersions(versions(bucket, "")));
+        assertEquals(List.of("a"), bucket.list("", "", 10));
     }
 }

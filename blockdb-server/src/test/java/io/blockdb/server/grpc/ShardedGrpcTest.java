@@ -69,6 +69,7 @@ final class ShardedGrpcTest extends GrpcContract {
         String command = "grpcurl " + arguments.replace("localhost:8080", "127.0.0.1:" + port);
         ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", "exec " + command).redirectErrorStream(true);
         builder.environment().clear();
+        builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");
         builder.environment()
                 .put("PATH", Path.of(Program.GRPCURL.require()).getParent().toString());
         return builder;

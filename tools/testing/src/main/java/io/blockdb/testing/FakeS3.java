@@ -19,6 +19,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * so that tests meet their ends. It checks no signature. {@code BucketContract} holds it to what {@link Seaweed} does.
  */
 public final class FakeS3 implements S3Server, AutoCloseable {
-    private static final int PAGE = 7;
+    private static final Pattern TO_DELETE = Pattern.compile("<Key>(.*?)</Key><VersionId>(.*?)</VersionId>");
+    private static final String KMS_KEY = "x-amz-server-side-encryption-aws-kms-key-id";
 
     private final HttpServer server;
     private final Map<String, Content> buckets = new HashMap<>();
@@ -35,6 +39,12 @@ public final class FakeS3 implements S3Server, AutoCloseable {
     private Duration behind = Duration.ZERO;
     private String mode = "COMPLIANCE";
     private final Set<String> forbidden = new HashSet<>();
+    private final Set<String> denied = new HashSet<>();
+    private final Map<String, String> kmsKeys = new HashMap<>();
+    private int pageSize = 7;
+    private boolean listsVersions = true;
+    private Duration defaultRetention = Duration.ZERO;
+    private Supplier<Instant> clock = Instant::now;
 
     /** The versions of a key are in the order of S3: newest first. */
     private record Content(boolean locking, TreeMap<String, List<Stored>> keys) {}
@@ -59,7 +69,7 @@ public final class FakeS3 implements S3Server, AutoCloseable {
         server.start();
     }
 
-    /** From now on, ignores conditions and locks and answers that all went well, as some real servers do. */
+    /** From now on, ignores conditions, locks and KMS keys, and answers that all went well, as some real servers do. */
     public synchronized void ignoreConditionsAndLocks() {
         careless = true;
     }
@@ -77,6 +87,61 @@ public final class FakeS3 implements S3Server, AutoCloseable {
     /** Refuses to read the objects of this key, as for one that is encrypted with somebody else's key. */
     public synchronized void forbid(String key) {
         forbidden.add(key);
+    }
+
+    /** Takes away a right, such as {@code DeleteObjectVersion}, for the keys with a prefix. */
+    public synchronized void deny(String action, String keyPrefix) {
+        denied.add(action + " " + keyPrefix);
+    }
+
+    /** Undoes {@link #deny}. */
+    public synchronized void allowAll() {
+        denied.clear();
+    }
+
+    private boolean denies(String action, String key) {
+        return denied.stream().anyMatch((action + " " + key)::startsWith);
+    }
+
+    /** Locks the objects that follow for this time, unless their request names a lock. */
+    public synchronized void defaultRetention(Duration time) {
+        defaultRetention = time;
+    }
+
+    /** From now on, answers a request for versions with an ordinary listing. */
+    public synchronized void ignoreVersionListings() {
+        listsVersions = false;
+    }
+
+    /** Sets the clock that dates versions and ends locks. */
+    public synchronized void clock(Supplier<Instant> newClock) {
+        clock = newClock;
+    }
+
+    /** Sets how many names a page of a listing has at most. */
+    public synchronized void pageSize(int names) {
+        pageSize = names;
+    }
+
+    /** The KMS key with which an object was written, or null. */
+    public synchronized @Nullable String kmsKeyOf(String key) {
+        return kmsKeys.get(key);
+    }
+
+    /** Flips a bit in the middle of the newest version, as a bad disk would. */
+    public synchronized void damage(String bucket, String key) {
+        byte[] bytes = Objects.requireNonNull(stored(bucket, key).get(0).bytes);
+        bytes[bytes.length / 2] ^= 1;
+    }
+
+    /** Drops all versions of an object, also the locked ones. */
+    public synchronized void lose(String bucket, String key) {
+        stored(bucket, key).clear();
+    }
+
+    private List<Stored> stored(String bucket, String key) {
+        return Objects.requireNonNull(
+                Objects.requireNonNull(buckets.get(bucket)).keys.get(key));
     }
 
     @Override
@@ -108,7 +173,7 @@ public final class FakeS3 implements S3Server, AutoCloseable {
         }
         if (bucket.locking || bytes != null) {
             String id = bucket.locking ? "v" + ++written : "null";
-            versions.add(0, new Stored(id, bytes, Instant.now().minus(behind), lockedUntil, mode));
+            versions.add(0, new Stored(id, bytes, clock.get().minus(behind), lockedUntil, mode));
         }
     }
 
@@ -127,8 +192,14 @@ public final class FakeS3 implements S3Server, AutoCloseable {
             return error(403, "InvalidAccessKeyId");
         } else if (bucket == null) {
             return error(404, "NoSuchBucket");
-        } else if (path[2].isEmpty()) {
-            return query.containsKey("versions") ? versions(bucket, query) : list(bucket, query);
+        } else if (query.containsKey("delete")) {
+            return deleteAll(bucket, new String(body, UTF_8));
+        } else if (query.containsKey("versions") && listsVersions) {
+            return denies("ListBucketVersions", query.getOrDefault("prefix", ""))
+                    ? error(403, "AccessDenied")
+                    : versions(bucket, query);
+        } else if (path.length == 2 || path[2].isEmpty()) {
+            return list(bucket, query);
         }
         List<Stored> versions = bucket.keys.getOrDefault(path[2], new ArrayList<>());
         String id = query.get("versionId");
@@ -137,9 +208,21 @@ public final class FakeS3 implements S3Server, AutoCloseable {
                 .findFirst()
                 .orElse(null);
         byte[] bytes = found == null ? null : found.bytes;
+        if (query.containsKey("retention")) {
+            Instant until = Instant.parse(new String(body, UTF_8).split("</?RetainUntilDate>", -1)[1]);
+            if (!bucket.locking) {
+                return error(400, "InvalidRequest");
+            } else if (found == null || bytes == null) {
+                return error(404, "NoSuchKey");
+            } else if (denies("PutObjectRetention", path[2]) || until.isBefore(found.lockedUntil)) {
+                return error(403, "AccessDenied");
+            }
+            versions.set(versions.indexOf(found), new Stored(found.id, bytes, found.time, until, mode));
+            return new Reply(200, new byte[0]);
+        }
         switch (exchange.getRequestMethod()) {
             case "GET" -> {
-                if (forbidden.contains(path[2])) {
+                if (forbidden.contains(path[2]) || denies("GetObject", path[2])) {
                     return error(403, "AccessDenied");
                 } else if (found != null && found.lockedUntil.isAfter(Instant.MIN)) {
                     exchange.getResponseHeaders().set("x-amz-object-lock-mode", found.mode);
@@ -150,29 +233,58 @@ public final class FakeS3 implements S3Server, AutoCloseable {
             }
             case "PUT" -> {
                 String until = exchange.getRequestHeaders().getFirst("x-amz-object-lock-retain-until-date");
-                if (!careless && until != null && !bucket.locking) {
+                if (denies("PutObject", path[2]) || (until != null && denies("PutObjectRetention", path[2]))) {
+                    return error(403, "AccessDenied");
+                } else if (!careless && until != null && !bucket.locking) {
                     return error(400, "InvalidRequest");
                 } else if (!careless
                         && bytes != null
                         && exchange.getRequestHeaders().containsKey("If-None-Match")) {
                     return error(412, "PreconditionFailed");
                 }
-                store(bucket, path[2], body, until == null ? Instant.MIN : Instant.parse(until));
+                Instant usual =
+                        defaultRetention.isZero() ? Instant.MIN : clock.get().plus(defaultRetention);
+                store(bucket, path[2], body, until == null ? usual : Instant.parse(until));
+                if (!careless && exchange.getRequestHeaders().containsKey(KMS_KEY)) {
+                    kmsKeys.put(path[2], exchange.getRequestHeaders().getFirst(KMS_KEY));
+                    exchange.getResponseHeaders().set("x-amz-server-side-encryption", "aws:kms");
+                }
                 return new Reply(200, new byte[0]);
             }
             default -> {
-                if (!careless && found != null && found.lockedUntil.isAfter(Instant.now())) {
-                    return error(403, "AccessDenied");
-                }
-                versions.remove(found);
-                return new Reply(204, new byte[0]);
+                return delete(bucket, path[2], found == null ? "" : found.id)
+                        ? new Reply(204, new byte[0])
+                        : error(403, "AccessDenied");
             }
         }
     }
 
-    private static Reply list(Content bucket, Map<String, String> query) {
+    /** Returns whether the delete was allowed. */
+    private boolean delete(Content bucket, String key, String id) {
+        if (denies("DeleteObjectVersion", key)) {
+            return false;
+        }
+        List<Stored> versions = bucket.keys.getOrDefault(key, new ArrayList<>());
+        versions.removeIf(version -> version.id.equals(id) && (careless || !version.lockedUntil.isAfter(clock.get())));
+        bucket.keys.remove(key, List.of());
+        return versions.stream().noneMatch(version -> version.id.equals(id));
+    }
+
+    private Reply deleteAll(Content bucket, String request) {
+        StringBuilder errors = new StringBuilder();
+        for (Matcher object = TO_DELETE.matcher(request); object.find(); ) {
+            String key =
+                    object.group(1).replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&");
+            if (!delete(bucket, key, object.group(2))) {
+                errors.append("<Error>" + object.group() + field("Code", "AccessDenied") + "</Error>");
+            }
+        }
+        return document(200, "DeleteResult", errors);
+    }
+
+    private Reply list(Content bucket, Map<String, String> query) {
         String after = query.getOrDefault("continuation-token", query.getOrDefault("start-after", ""));
-        int room = Math.min(PAGE, Integer.parseInt(query.getOrDefault("max-keys", "1000")));
+        int room = Math.min(pageSize, Integer.parseInt(query.getOrDefault("max-keys", "1000")));
         StringBuilder page = new StringBuilder();
         for (Map.Entry<String, List<Stored>> key :
                 bucket.keys.tailMap(after, false).entrySet()) {
@@ -189,9 +301,9 @@ public final class FakeS3 implements S3Server, AutoCloseable {
         return document(200, "ListBucketResult", page);
     }
 
-    private static Reply versions(Content bucket, Map<String, String> query) {
+    private Reply versions(Content bucket, Map<String, String> query) {
         String marker = query.getOrDefault("key-marker", "");
-        int room = PAGE;
+        int room = pageSize;
         boolean escaping = query.containsKey("encoding-type");
         StringBuilder page = new StringBuilder(escaping ? field("EncodingType", "url") : "");
         for (Map.Entry<String, List<Stored>> key : bucket.keys.tailMap(marker).entrySet()) {
@@ -201,6 +313,10 @@ public final class FakeS3 implements S3Server, AutoCloseable {
                 if (passed && room > 0 && key.getKey().startsWith(query.getOrDefault("prefix", ""))) {
                     String name = version.bytes == null ? "DeleteMarker" : "Version";
                     page.append("<" + name + ">" + field("Key", shown) + field("VersionId", version.id))
+                            .append(field("Size", String.valueOf(version.bytes == null ? 0 : version.bytes.length)))
+                            .append(field(
+                                    "IsLatest",
+                                    String.valueOf(version.equals(key.getValue().get(0)))))
                             .append(field("LastModified", version.time.toString()) + "</" + name + ">");
                     if (--room == 0) {
                         page.append(field("IsTruncated", "true") + field("NextKeyMarker", shown))

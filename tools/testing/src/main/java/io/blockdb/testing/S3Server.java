@@ -8,8 +8,9 @@ public interface S3Server {
     String KEY_ID = "test";
     String SECRET = "test-secret";
 
-    /** The credentials as environment variables. */
-    Map<String, String> VARIABLES = Map.of("AWS_ACCESS_KEY_ID", KEY_ID, "AWS_SECRET_ACCESS_KEY", SECRET);
+    /** The credentials as environment variables. They also keep a process from asking a metadata service. */
+    Map<String, String> VARIABLES =
+            Map.of("AWS_ACCESS_KEY_ID", KEY_ID, "AWS_SECRET_ACCESS_KEY", SECRET, "AWS_EC2_METADATA_DISABLED", "true");
 
     int port();
 

@@ -47,6 +47,7 @@ public final class Vault implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile());
         builder.environment().clear();
+        builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");
         builder.environment().put("HOME", directory.toString());
         builder.environment().put("DBUS_SESSION_BUS_ADDRESS", "disabled:"); // A library in it looks for a keyring.
         this.process = builder.start();

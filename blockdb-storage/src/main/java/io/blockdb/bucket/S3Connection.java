@@ -1,0 +1,225 @@
+package io.blockdb.bucket;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.http.HttpTimeoutException;
+import java.security.cert.CertificateException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
+import software.amazon.awssdk.services.s3.model.DeleteObjectsRequest;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.utils.ThreadFactoryBuilder;
+
+/** Calls the AWS SDK, with limits on the time and size of each answer. Turns its failures into those of {@link Bucket}. */
+final class S3Connection {
+    private static final int ATTEMPTS = 3;
+    private static final int DOCUMENT_BYTES_MAX = 8 << 20;
+
+    /** Shared, so that a client owns nothing that must be closed. */
+    private static final ScheduledExecutorService TIMEOUTS =
+            Executors.newSingleThreadScheduledExecutor(new ThreadFactoryBuilder()
+                    .threadNamePrefix("s3-timeouts")
+                    .daemonThreads(true)
+                    .build());
+
+    private final S3Url url;
+    private final Map<String, String> variables;
+    private @Nullable Configured configured;
+
+    /** @param endpoint for messages */
+    record Configured(AwsSettings settings, AwsCredentialsProvider credentials, S3Client client, String endpoint) {}
+
+    S3Connection(S3Url url, Map<String, String> variables) {
+        this.url = url;
+        this.variables = Map.copyOf(variables);
+    }
+
+    /** Reads the files each time, so that they can be replaced while a server runs. Sends nothing. */
+    synchronized Configured configure() throws IOException {
+        try {
+            AwsSettings settings = AwsSettings.read(url.options(), variables);
+            if (configured == null || !configured.settings().equals(settings)) {
+                AwsCredentialsProvider credentials = settings.credentials();
+                S3Client client = build(settings, credentials);
+                String endpoint = client.serviceClientConfiguration()
+                        .endpointOverride()
+                        .map(uri -> S3Url.endpoint(uri.toString()).toString())
+                        .orElse("Amazon's region " + settings.region());
+                configured = new Configured(settings, credentials, client, endpoint);
+            }
+            return configured;
+        } catch (RuntimeException e) {
+            throw new IOException("the AWS settings for " + url + " are wrong: " + e.getMessage(), e);
+        }
+    }
+
+    /** Many other stores than Amazon's lack the newer checksums, bodies in chunks, and a host name for each bucket. */
+    private S3Client build(AwsSettings settings, AwsCredentialsProvider credentials) throws IOException {
+        S3EndpointProvider endpoints = S3EndpointProvider.defaultProvider();
+        S3ClientBuilder builder = S3Client.builder()
+                .httpClient(AwsHttpService.client(settings.authorities(), url.timeout()))
+                .credentialsProvider(credentials)
+                .region(settings.region())
+                .endpointProvider(asked -> endpoints.resolveEndpoint(asked.toBuilder()
+                        .forcePathStyle(asked.endpoint() != null)
+                        .build()))
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                .addPlugin(LegacyMd5Plugin.create())
+                .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+                .overrideConfiguration(all -> all.defaultProfileFile(settings.files())
+                        .defaultProfileName(settings.profile())
+                        .scheduledExecutorService(TIMEOUTS)
+                        .apiCallAttemptTimeout(url.timeout())
+                        .addExecutionInterceptor(new DocumentCheck())
+                        .retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                                .maxAttempts(ATTEMPTS)
+                                .retryOnException(e -> e instanceof S3Exception answer && isTransient(answer))
+                                .build()));
+        settings.endpoint().ifPresent(builder::endpointOverride);
+        return builder.build();
+    }
+
+    /** The SDK reads a document of any size, and takes one of another kind for an empty listing. */
+    private static final class DocumentCheck implements ExecutionInterceptor {
+        private static final Map<Class<?>, String> ROOTS = Map.of(
+                ListObjectsV2Request.class, "ListBucketResult",
+                ListObjectVersionsRequest.class, "ListVersionsResult",
+                DeleteObjectsRequest.class, "DeleteResult");
+
+        @Override
+        public Optional<InputStream> modifyHttpResponseContent(
+                Context.ModifyHttpResponse call, ExecutionAttributes all) {
+            boolean success = call.httpResponse().isSuccessful();
+            if (success && call.request() instanceof GetObjectRequest) {
+                return call.responseBody();
+            }
+            try (InputStream in = call.responseBody().orElseGet(InputStream::nullInputStream)) {
+                byte[] document = in.readNBytes(DOCUMENT_BYTES_MAX);
+                String root = success ? ROOTS.get(call.request().getClass()) : null;
+                if (document.length == DOCUMENT_BYTES_MAX) {
+                    throw SdkClientException.create("the answer is longer than expected");
+                } else if (root != null && !new String(document, ISO_8859_1).contains(root)) {
+                    throw new UnsupportedOperationException(
+                            "expected the element " + root + " of S3. Check the endpoint");
+                }
+                return Optional.of(new ByteArrayInputStream(document));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    /** @param what the request, for messages. The cause of a failure is the exception of the SDK */
+    <T> T call(String what, Function<S3Client, T> request) throws IOException {
+        Configured now = configure();
+        try {
+            now.credentials().resolveCredentials();
+        } catch (RuntimeException e) {
+            // The chain of the SDK names all its sources twice before it gives their reasons.
+            String reasons = String.valueOf(e.getMessage()).replaceFirst("(?s).*?\\]\\) : ", "");
+            throw new IOException(
+                    "there are no credentials for " + url + ". Set AWS_ACCESS_KEY_ID and"
+                            + " AWS_SECRET_ACCESS_KEY, give the profile \""
+                            + now.settings().profile() + "\" keys in ~/.aws/credentials,"
+                            + " or give the machine a role. The AWS SDK says: " + reasons,
+                    e);
+        }
+        try {
+            return request.apply(now.client());
+        } catch (RuntimeException e) {
+            IOException failure = failure(what + " at " + now.endpoint(), e);
+            failure.initCause(e);
+            throw failure;
+        }
+    }
+
+    private IOException failure(String what, RuntimeException e) {
+        if (e instanceof S3Exception answer) {
+            String message = what + " failed with status " + answer.statusCode() + detail(code(answer))
+                    + detail(answer.awsErrorDetails().errorMessage());
+            if (isTransient(answer)) {
+                return new Bucket.UnavailableException(message);
+            }
+            return answer.statusCode() / 100 == 4
+                    ? new Bucket.RefusedException(message, code(answer).equals("AccessDenied"))
+                    : new IOException(message);
+        } else if (e instanceof ApiCallAttemptTimeoutException || e.getCause() instanceof HttpTimeoutException) {
+            return new Bucket.UnavailableException(
+                    what + " took more than " + url.timeout().toSeconds() + " s");
+        } else if (Thread.currentThread().isInterrupted()) {
+            return new InterruptedIOException(what + " was interrupted");
+        }
+        String message =
+                what + " failed" + detail(hasCause(e, ConnectException.class) ? "no connection" : e.getMessage());
+        return hasCause(e, IOException.class) && !hasCause(e, CertificateException.class)
+                ? new Bucket.UnavailableException(message)
+                : new IOException(message);
+    }
+
+    static boolean hasCause(Throwable failure, Class<? extends Throwable> type) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).anyMatch(type::isInstance);
+    }
+
+    private static String detail(@Nullable String text) {
+        return text == null || text.isEmpty()
+                ? ""
+                : ": " + text.substring(0, Math.min(text.length(), 400)).replaceAll("\\p{Cntrl}", " ");
+    }
+
+    /** S3 answers 409 while another conditional write of the name is under way. */
+    private static boolean isTransient(S3Exception answer) {
+        return Set.of(408, 429, 500, 502, 503, 504).contains(answer.statusCode())
+                || Set.of("ConditionalRequestConflict", "RequestTimeout").contains(code(answer));
+    }
+
+    private static String code(S3Exception answer) {
+        return Objects.requireNonNullElse(answer.awsErrorDetails().errorCode(), "");
+    }
+
+    /** The HTTP status with which a call failed, or 0. */
+    static int status(IOException failure) {
+        return failure.getCause() instanceof S3Exception answer ? answer.statusCode() : 0;
+    }
+
+    /** The error code of S3 with which a call failed, or the empty text. */
+    static String code(IOException failure) {
+        return failure.getCause() instanceof S3Exception answer ? code(answer) : "";
+    }
+
+    /** Whether the store refuses a call or does not know it, so that asking again does not help. */
+    static boolean isPermanent(IOException failure) {
+        return failure instanceof Bucket.RefusedException
+                || status(failure) == 501
+                || failure.getCause() instanceof UnsupportedOperationException;
+    }
+}

@@ -209,13 +209,13 @@ groups:
           description: "The signing key or the anchor is missing or unusable, which GET /health reports, or checkpoint_interval is long."
 
       - alert: BlockDBCertificateExpires
-        expr: blockdb_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: blockdb_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         for: 1h
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: its certificate expires within two weeks"
-          description: "In {{ $value | humanizeDuration }}. Replace the file and send SIGHUP. New connections then use the new certificate."
+          summary: "{{ $labels.instance }}: a certificate in {{ $labels.setting }} expires within 30 days"
+          description: "In {{ $value | humanizeDuration }}. Replace the file, and send SIGHUP if it is one of [tls]. New connections then use the new certificate."
 
       - alert: BlockDBErasurePending
         expr: blockdb_pending_erasures > 0

@@ -1,37 +1,64 @@
 package io.blockdb.raft;
 
-import java.util.ArrayList;
+import io.blockdb.raft.health.AgreedClock;
+import io.blockdb.raft.health.ClockReading;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares this member's clock with those of the others. Blocks have the leader's time, which never goes back, so a leader whose
- * clock is wrong hands over.
+ * Reads the clocks of the members for the votes of the {@link AgreedClock}, and reports those that differ.
  *
- * <p>Threading: {@link #tick} in one thread; the other methods in any.
+ * <p>Threading: {@link #tick} in one thread at a time; the other methods in any. A vote takes up to a second.
  */
 final class ClockSkewMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ClockSkewMonitor.class);
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final String nodeId;
+    /** An answer that took longer says too little about a clock. */
+    private static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+
+    private final RaftHost host;
+    private final AgreedClock clock;
     private final long maxMillis;
+    private final ReplicationGroup group;
     private final PeerDirectory peerDirectory;
     private final Executor workers;
-    private final AtomicBoolean looking = new AtomicBoolean();
-
     private long looked = System.nanoTime() - LOOK_NANOS;
     private volatile String warning = "";
-    private volatile boolean wrong;
 
-    /** @param maxMillis how much clocks may differ */
-    ClockSkewMonitor(String nodeId, long maxMillis, PeerDirectory peerDirectory, Executor workers) {
-        this.nodeId = nodeId;
-        this.maxMillis = maxMillis;
+    /** An answer, with the monotonic times before and after it. */
+    private record TimedAnswer(String member, long time, MemberInfo.ServerState server, long asked, long answered) {
+        boolean isPrompt() {
+            return answered - asked <= ANSWER_NANOS_MAX;
+        }
+
+        ClockReading at(long nanos) {
+            long least = TimeUnit.NANOSECONDS.toMicros(nanos - answered);
+            long most = TimeUnit.NANOSECONDS.toMicros(nanos - asked);
+            Long agreed = server.agreedTime();
+            return new ClockReading(
+                    member, time + least, time + most, agreed == null ? null : agreed + least, server.newestBlock());
+        }
+    }
+
+    ClockSkewMonitor(RaftHost host, ReplicationGroup group, PeerDirectory peerDirectory, Executor workers) {
+        this.host = host;
+        this.clock = host.config.clock();
+        this.maxMillis = host.config.times().maxClockSkew().toMillis();
+        this.group = group;
         this.peerDirectory = peerDirectory;
         this.workers = workers;
     }
@@ -41,56 +68,97 @@ final class ClockSkewMonitor {
         return warning;
     }
 
-    /** Whether this member's clock differs too much from that of the majority. */
-    boolean isWrong() {
-        return wrong;
+    /** A leader also signs requests to buckets with its machine's clock, so one that is outvoted hands over. */
+    boolean canLead() {
+        return clock.deviation().isEmpty() && (clock.refusal().isEmpty() || !clock.isSet());
     }
 
-    /** Looks at the clocks now and then, and returns at once. */
-    void tick() {
+    /**
+     * Called once a second. Looks at the clocks now and then, and each time while something is wrong.
+     *
+     * @param entered whether this member belongs to its group and has caught up
+     */
+    void tick(boolean entered) {
         boolean due = System.nanoTime() - looked >= LOOK_NANOS;
-        if (due && looking.compareAndSet(false, true)) {
+        if (entered && (due || !clock.isSet() || !clock.isOwn() || clock.doubt() != null)) {
+            vote();
+        }
+        if (entered && due) {
             looked = System.nanoTime();
-            workers.execute(() -> {
-                try {
-                    check();
-                } finally {
-                    looking.set(false);
-                }
-            });
+            report();
         }
     }
 
-    private void check() {
-        List<Long> offsets = new ArrayList<>();
-        List<String> different = new ArrayList<>();
-        List<MemberStatus> all = peerDirectory.members();
-        for (MemberStatus member : all) {
-            if (member.reachable()) {
-                long offset = member.clockOffsetMillis();
-                offsets.add(offset);
-                if (Math.abs(offset) > maxMillis) {
-                    different.add(
-                            member.nodeId() + " is " + Math.abs(offset) + " ms " + (offset > 0 ? "ahead" : "behind"));
-                }
-            }
+    /** Shard 0 votes for the server, because every member holds it. A server that is not in it asks all that it knows. */
+    void vote() {
+        Collection<RaftPeer> voters = group.peers();
+        if (voters.stream().noneMatch(group::isSelf)) {
+            return;
         }
-        wrong = 2 * offsets.size() > all.size() && Math.abs(median(offsets)) > maxMillis;
+        Stream<String> others =
+                voters.stream().filter(peer -> !group.isSelf(peer)).map(RaftPeer::getAddress);
+        if (group.shard() == 0) {
+            voteWith(others.toList());
+        } else if (Objects.requireNonNull(host.member(0)).group().id() == null) {
+            voteWith(Stream.concat(others, host.config.peers().stream())
+                    .distinct()
+                    .toList());
+        }
+    }
+
+    /** Fails unless the servers that are about to form a cluster agree on the time. */
+    void requireTimeOfFounders() throws IOException {
+        voteWith(host.config.peers());
+        String refusal = clock.refusal();
+        if (!refusal.isEmpty()) {
+            throw new IOException(refusal);
+        }
+    }
+
+    private void voteWith(List<String> addresses) {
+        List<CompletableFuture<Optional<TimedAnswer>>> asked = addresses.stream()
+                .map(address -> CompletableFuture.supplyAsync(() -> ask(address), workers))
+                .toList();
+        List<TimedAnswer> answers = asked.stream()
+                .flatMap(answer -> answer.join().stream())
+                .filter(TimedAnswer::isPrompt)
+                .toList();
+        long before = System.nanoTime();
+        TimedAnswer own =
+                new TimedAnswer(host.config.nodeId(), clock.own().micros(), host.state(), before, System.nanoTime());
+        // A server has one vote, also if two addresses lead to it.
+        Map<String, ClockReading> readings = new LinkedHashMap<>();
+        Stream.concat(Stream.of(own), answers.stream())
+                .forEach(answer -> readings.putIfAbsent(answer.member(), answer.at(own.answered())));
+        if (own.isPrompt()) {
+            clock.vote(
+                    List.copyOf(readings.values()),
+                    own.answered(),
+                    addresses.size() + 1,
+                    TimeUnit.MILLISECONDS.toMicros(maxMillis));
+        }
+    }
+
+    private Optional<TimedAnswer> ask(String address) {
+        long asked = System.nanoTime();
+        return Optional.ofNullable(peerDirectory.infoAt(address))
+                .map(info -> new TimedAnswer(info.nodeId(), info.time(), info.server(), asked, System.nanoTime()));
+    }
+
+    private void report() {
+        String nodeId = host.config.nodeId();
+        String different = peerDirectory.members().stream()
+                .filter(member -> member.reachable() && Math.abs(member.clockOffsetMillis()) > maxMillis)
+                .map(member -> member.nodeId() + " is " + Math.abs(member.clockOffsetMillis()) + " ms "
+                        + (member.clockOffsetMillis() > 0 ? "ahead" : "behind"))
+                .collect(Collectors.joining(", "));
         String found = different.isEmpty()
                 ? ""
-                : "the clocks of the members differ; compared with " + nodeId + ", " + String.join(", ", different)
-                        + (wrong ? "; most clocks differ from that of " + nodeId + ", so it does not lead" : "");
-        if (warning.isEmpty() != found.isEmpty()) {
+                : "the clocks of the members differ; compared with " + nodeId + ", " + different
+                        + (clock.deviation().isEmpty() ? "" : "; " + nodeId + " is outvoted, so it does not lead");
+        if (warning.isEmpty() != found.isEmpty() && group.shard() == 0) {
             LOG.warn("{}", found.isEmpty() ? "the clocks of the members agree again" : found);
         }
         warning = found;
-    }
-
-    /** The middle of the offsets; of two in the middle the one nearer to zero, because nobody knows which clock is right. */
-    static long median(List<Long> offsets) {
-        List<Long> sorted = offsets.stream().sorted().toList();
-        long upper = sorted.get(sorted.size() / 2);
-        long lower = sorted.get((sorted.size() - 1) / 2);
-        return Math.abs(lower) < Math.abs(upper) ? lower : upper;
     }
 }

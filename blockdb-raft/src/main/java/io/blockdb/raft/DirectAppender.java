@@ -3,6 +3,7 @@ package io.blockdb.raft;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RaftPort;
+import io.blockdb.raft.log.OpenLogFile;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -142,13 +143,16 @@ final class DirectAppender {
         }
     }
 
-    /** Null if they are too many for this way, or purged. */
+    /** Null if they are too many for this way, or may have to be read from the disk. */
     private @Nullable List<LogEntryProto> entriesFrom(long next) throws RaftLogIOException {
         List<LogEntryProto> entries = new ArrayList<>();
         long end = log.getNextIndex();
+        if (end - next > ENTRIES_MAX || (next < end && !OpenLogFile.covers(log, next))) {
+            return null;
+        }
         int bytes = 0;
         for (long index = next; index < end; index++) {
-            LogEntryProto entry = end - next > ENTRIES_MAX ? null : log.get(index);
+            LogEntryProto entry = log.get(index);
             if (entry == null || (bytes += entry.getSerializedSize()) > BYTES_MAX) {
                 return null;
             }

@@ -2,12 +2,17 @@ package io.blockdb.raft;
 
 import io.blockdb.db.Engine;
 import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.health.DiskMonitor;
+import io.blockdb.raft.health.SyncProbe;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.GroupIds;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +37,7 @@ final class FaultMonitor {
     private final Proposer proposer;
     private final SnapshotInstaller snapshotInstaller;
     private final Executor workers;
+    private final DiskMonitor disk;
     private final ApplyStall applyStall;
     private final ReplicationProgress progress;
     private final StallWatchdog watchdog;
@@ -45,6 +51,7 @@ final class FaultMonitor {
             ReplicationGroup group,
             MemberChannels channels,
             Proposer proposer,
+            DiskMonitor disk,
             SnapshotInstaller snapshotInstaller,
             Executor workers,
             Supplier<Engine> engine,
@@ -56,6 +63,7 @@ final class FaultMonitor {
         this.proposer = proposer;
         this.snapshotInstaller = snapshotInstaller;
         this.workers = workers;
+        this.disk = disk;
         this.applyStall = new ApplyStall(
                 config.nodeId(),
                 group,
@@ -79,15 +87,41 @@ final class FaultMonitor {
         return failure;
     }
 
-    /** As {@link ApplyStall#cause}. */
+    /** As {@link RaftMember#delay}. If the others are as slow as this member, its clients may as well wait here. */
     @Nullable
     Throwable delay() {
-        return applyStall.cause();
+        return disk.hangs() && progress.lacksCommitted() ? new IOException(disk.hangReason()) : applyStall.cause();
     }
 
-    /** As {@link ReplicationProgress#problem}. */
+    /** Why this member does not keep up; empty if it does. */
     String lag() {
-        return progress.problem();
+        return disk.hangs() ? disk.hangReason() : progress.problem();
+    }
+
+    /** Whether this member stores and applies entries as a leader must. */
+    boolean canLead() {
+        return disk.canLead() && !progress.isStalled();
+    }
+
+    /** Each task has a worker of its own, because the check must go on while the others wait for the disk. */
+    void watchDisk(MemberThreads threads, Supplier<Engine> engine) {
+        threads.everyInWorker(DiskMonitor.CHECK_MILLIS, this::checkDisk);
+        threads.everyInWorker(DiskMonitor.CHECK_MILLIS, () -> disk.measureRoom(engine.get()));
+        if (group.shard() == 0) {
+            threads.everyInWorker(SyncProbe.INTERVAL_MILLIS, host.probe::sync);
+        }
+    }
+
+    private void checkDisk() {
+        RaftServer.Division division = group.activeDivision();
+        if (division == null || failure != null || !division.getInfo().isAlive()) {
+            disk.check(RaftLog.INVALID_LOG_INDEX, RaftLog.INVALID_LOG_INDEX);
+        } else {
+            TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+            disk.check(
+                    last == null ? RaftLog.INVALID_LOG_INDEX : last.getIndex(),
+                    division.getRaftLog().getFlushIndex());
+        }
     }
 
     long reconnects() {
@@ -130,7 +164,8 @@ final class FaultMonitor {
      * @param entered whether this member belongs to its group and has caught up
      */
     void repair(boolean entered) {
-        if (applyStall.tick() || failure != null || applyStall.cause() != null) {
+        // A restart needs the disk, and would occupy a thread of Ratis that all groups share.
+        if (disk.hangs() || applyStall.tick() || failure != null || applyStall.cause() != null) {
             return;
         }
         if (!group.hasStopped()) {

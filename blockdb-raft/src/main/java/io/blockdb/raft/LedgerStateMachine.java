@@ -72,9 +72,6 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** How many of the newest hashes are kept to compare with the leader's. */
     private static final int RECENT_MAX = 1024;
 
-    /** The leader stops proposing while all that is under way still fits. */
-    private static final long ROOM_BYTES = 64L << 20;
-
     /** A proposal up to this size is read sooner than another thread wakes up. */
     private static final int SMALL_BYTES = 8 << 10;
 
@@ -450,16 +447,6 @@ final class LedgerStateMachine extends BaseStateMachine {
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
         listener.failed(new IOException("the Raft log cannot be written: " + cause.getMessage(), cause));
-    }
-
-    /** Whether the ledger may grow; asked of the leader before it proposes. */
-    boolean hasRoom() {
-        try {
-            return engine.writableBytes() > ROOM_BYTES;
-        } catch (IOException e) {
-            LOG.warn("the free space cannot be read: {}", e.toString());
-            return true;
-        }
     }
 
     // ---- Points that Ratis may forget the log up to

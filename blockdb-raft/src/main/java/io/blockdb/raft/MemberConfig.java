@@ -3,6 +3,7 @@ package io.blockdb.raft;
 import io.blockdb.db.Options;
 import io.blockdb.raft.calls.ClusterSecret;
 import io.blockdb.raft.calls.MemberCredentials;
+import io.blockdb.raft.health.AgreedClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -37,9 +38,14 @@ public record MemberConfig(
         Options options,
         @Nullable MemberCredentials credentials,
         boolean open) {
-    /** Copies the list, and leaves out this member's own address. */
+    /** Leaves this member's own address out of the list, and gives the options an {@link AgreedClock}. */
     public MemberConfig {
         peers = peers.stream().filter(peer -> !peer.equals(raftAddress)).toList();
+        options = AgreedClock.install(options);
+    }
+
+    AgreedClock clock() {
+        return (AgreedClock) options.environment().clock();
     }
 
     /** A member without a secret, which listens on the loopback address only. */

@@ -10,6 +10,7 @@ import io.blockdb.db.Engine;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.calls.WireCodec;
+import io.blockdb.raft.health.MemberCondition;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.FormerLog;
 import java.util.List;
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param details what older releases do not say
  * @param upgraded ids in Raft of the members that it knows to be upgraded, its own included; empty from an older release
  * @param level the highest level of the rules that it can apply
+ * @param server its time and condition
  */
 record MemberInfo(
         String nodeId,
@@ -61,7 +63,8 @@ record MemberInfo(
         long erasedBlocks,
         Details details,
         List<String> upgraded,
-        int level) {
+        int level,
+        ServerState server) {
     /** Releases that do not say their level know none above this. Members need no leave to raise it that far. */
     static final int UNSAID_LEVEL = 5;
 
@@ -95,14 +98,26 @@ record MemberInfo(
         static final Details UNKNOWN = new Details("", "", true, true, List.of(), -1, 0, 0, -1, null);
     }
 
+    /**
+     * A later part of the message, which never changes either.
+     *
+     * @param agreedTime the time in use; null if no vote has set it
+     * @param newestBlock the time of the newest block in any of its ledgers; 0 for none
+     * @param condition what needs repair
+     */
+    record ServerState(@Nullable Long agreedTime, long newestBlock, MemberCondition condition) {
+        static final ServerState UNKNOWN = new ServerState(null, 0, MemberCondition.NONE);
+    }
+
     /** What this member says now. */
     static MemberInfo of(
-            MemberConfig config,
+            RaftHost host,
             ReplicationGroup group,
             Engine engine,
             LogPurger purge,
             Details details,
             List<String> upgraded) {
+        MemberConfig config = host.config;
         LedgerPoint head = engine.head();
         RaftServer.Division division = group.division();
         AppliedPoint erased = purge.erased();
@@ -121,12 +136,13 @@ record MemberInfo(
                 Objects.toString(engine.ledgerId(), ""),
                 head == null ? 0 : head.blocks(),
                 head == null ? "" : head.lastHash().toString(),
-                config.options().environment().clock().micros(),
+                config.clock().own().micros(),
                 engine.pendingErasures() > 0 || purge.holdsErased(),
                 erased == null ? 0 : erased.blocks(),
                 details,
                 upgraded,
-                ShardLedger.HIGHEST_LEVEL);
+                ShardLedger.HIGHEST_LEVEL,
+                host.state());
     }
 
     /** Whether it is a member, and not another server at its address. An older release tells only its name. */
@@ -173,6 +189,7 @@ record MemberInfo(
         WireCodec.write(out, Details.class, details);
         text(out, String.join(" ", upgraded));
         out.u8(level);
+        WireCodec.write(out, ServerState.class, server);
         return out.toBytes();
     }
 
@@ -205,7 +222,10 @@ record MemberInfo(
                         ? details
                         : Details.UNKNOWN,
                 in.remaining() > 0 ? List.of(text(in).split(" ", -1)) : List.of(),
-                in.remaining() > 0 ? in.u8() : UNSAID_LEVEL);
+                in.remaining() > 0 ? in.u8() : UNSAID_LEVEL,
+                in.remaining() > 0 && WireCodec.read(in, ServerState.class) instanceof ServerState server
+                        ? server
+                        : ServerState.UNKNOWN);
     }
 
     private static void text(ByteWriter out, String text) {

@@ -83,7 +83,7 @@ final class MemberRequestHandler implements MemberService.Handler {
         List<String> upgraded = Stream.concat(
                         Stream.of(member.joiner().peerId()), member.gate().upgraded())
                 .toList();
-        return MemberInfo.of(member.host().config, member.group(), engine(), purge, details, upgraded);
+        return MemberInfo.of(member.host(), member.group(), engine(), purge, details, upgraded);
     }
 
     @Override
@@ -103,7 +103,7 @@ final class MemberRequestHandler implements MemberService.Handler {
 
     @Override
     public LogState logState(@Nullable String reader) {
-        LogState state = LogState.of(member.group().division());
+        LogState state = LogState.of(member.group().activeDivision());
         if (reader != null) {
             awaitedCommits.reads(reader, state.committed());
         }

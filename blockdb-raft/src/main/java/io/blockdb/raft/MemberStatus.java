@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.health.MemberCondition;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
@@ -20,6 +21,7 @@ import org.apache.ratis.protocol.RaftPeer;
  * @param reachable whether it answers now
  * @param self whether it is the member that was asked
  * @param problem why it does not serve or is not up to date; empty if it is well
+ * @param condition what else needs repair on its server
  */
 public record MemberStatus(
         String nodeId,
@@ -35,11 +37,12 @@ public record MemberStatus(
         boolean holdsErased,
         boolean reachable,
         boolean self,
-        String problem) {
+        String problem,
+        MemberCondition condition) {
     /** The problem of a member that cannot be reached. */
-    public static final String SILENT = "it does not answer";
+    public static final String SILENT = "it does not answer. Start it, check its network, or remove it if it is lost";
 
-    static MemberStatus neverContacted(RaftPeer peer, boolean holdsErased) {
+    static MemberStatus neverContacted(RaftPeer peer, boolean holdsErased, String problem) {
         return new MemberStatus(
                 Voter.nameOf(peer.getId()),
                 peer.getAddress(),
@@ -54,6 +57,7 @@ public record MemberStatus(
                 holdsErased,
                 false,
                 false,
-                SILENT);
+                problem,
+                MemberCondition.NONE);
     }
 }

@@ -136,12 +136,12 @@ final class MemberThreads {
         unfinished++;
     }
 
-    /** Repeats a task that never waits. */
-    synchronized void every(long millis, Runnable task) {
+    /** The timer serves all replicas, so it only hands tasks to workers. */
+    private synchronized void every(long millis, Runnable task) {
         repeated.add(shared.timer.scheduleWithFixedDelay(() -> run(task), millis, millis, TimeUnit.MILLISECONDS));
     }
 
-    /** Repeats a task that may wait. A turn is left out while the one before still runs. */
+    /** Repeats a task. A turn is left out while the one before still runs. */
     void everyInWorker(long millis, Runnable task) {
         AtomicBoolean running = new AtomicBoolean();
         every(millis, () -> {

@@ -3,6 +3,7 @@ package io.blockdb.raft;
 import io.blockdb.io.Environment.Clock;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.health.MemberCondition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,12 @@ final class PeerDirectory {
     private final Map<RaftPeerId, CachedInfo> answers = new ConcurrentHashMap<>();
     private final Set<RaftPeerId> silent = ConcurrentHashMap.newKeySet();
     private volatile List<MemberStatus> newest = List.of();
+
+    /** Why the last call to an address has failed, if a server runs there. */
+    private final Map<String, String> refusals = new ConcurrentHashMap<>();
+
+    /** The problem of a server that has a member's name and address, but another id. */
+    private final Map<RaftPeerId, String> successors = new ConcurrentHashMap<>();
 
     private record CachedInfo(MemberInfo info, long time, long clockOffsetMillis) {}
 
@@ -75,12 +83,31 @@ final class PeerDirectory {
     MemberInfo infoAt(String address) {
         try {
             MemberInfo info = MemberService.info(channels.to(address), ANSWER_MILLIS);
+            refusals.remove(address);
             met.accept(info);
             return info;
         } catch (IOException e) {
             LOG.debug("{} does not say what it holds: {}", address, e.toString());
+            String refusal = channels.refusal(e);
+            if (refusal.isEmpty()) {
+                refusals.remove(address);
+            } else if (refusals.put(address, refusal) == null && group.shard() == 0) {
+                LOG.warn("{}: {}", address, refusal);
+            }
             return null;
         }
+    }
+
+    /** Which running servers cannot be called, and why, as the end of a message. Empty if there are none. */
+    String refusals() {
+        return refusals.entrySet().stream()
+                .map(server -> "; " + server.getKey() + ": " + server.getValue())
+                .collect(Collectors.joining());
+    }
+
+    private String whySilent(RaftPeer member) {
+        String problem = successors.getOrDefault(member.getId(), "");
+        return problem.isEmpty() ? refusals.getOrDefault(member.getAddress(), MemberStatus.SILENT) : problem;
     }
 
     /** What a member says of itself. Null if it does not answer in time, or if another server has its address. */
@@ -89,6 +116,9 @@ final class PeerDirectory {
         long before = clock.micros();
         MemberInfo info = infoAt(member.getAddress());
         if (info == null || !info.is(member.getId())) {
+            boolean sameName = info != null && info.nodeId().equals(Voter.nameOf(member.getId()));
+            successors.put(
+                    member.getId(), info != null && sameName ? info.details().problem() : "");
             silent.add(member.getId());
             return null;
         }
@@ -123,13 +153,14 @@ final class PeerDirectory {
         List<MemberInfo> answered = fetchAll();
         MemberInfo own = self.get();
         List<MemberStatus> members = new ArrayList<>();
-        members.add(status(own, new CachedInfo(own, System.nanoTime(), 0), true, true));
+        members.add(status(own, new CachedInfo(own, System.nanoTime(), 0), "", true));
         for (RaftPeer peer : group.others()) {
             CachedInfo last = answers.get(peer.getId());
             if (last != null) {
-                members.add(status(own, last, answered.stream().anyMatch(info -> info.is(peer.getId())), false));
+                boolean reachable = answered.stream().anyMatch(info -> info.is(peer.getId()));
+                members.add(status(own, last, reachable ? "" : whySilent(peer), false));
             } else if (!Voter.nameOf(peer.getId()).equals(own.nodeId())) {
-                members.add(MemberStatus.neverContacted(peer, own.erasedBlocks() > 0));
+                members.add(MemberStatus.neverContacted(peer, own.erasedBlocks() > 0, whySilent(peer)));
             }
         }
         newest = List.copyOf(members);
@@ -141,7 +172,9 @@ final class PeerDirectory {
         return newest;
     }
 
-    private MemberStatus status(MemberInfo own, CachedInfo answer, boolean reachable, boolean self) {
+    /** @param silence why the member does not answer now; empty if it does */
+    private MemberStatus status(MemberInfo own, CachedInfo answer, String silence, boolean self) {
+        boolean reachable = silence.isEmpty();
         MemberInfo info = answer.info();
         return new MemberStatus(
                 info.nodeId(),
@@ -157,7 +190,8 @@ final class PeerDirectory {
                 info.holdsErased() || info.blocks() < own.erasedBlocks(),
                 reachable,
                 self,
-                reachable ? info.details().problem() : MemberStatus.SILENT);
+                reachable ? info.details().problem() : silence,
+                reachable ? info.server().condition() : MemberCondition.NONE);
     }
 
     /** Name of the member with a Raft address, empty if there is none. */

@@ -25,6 +25,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,7 @@ final class Proposer implements Replication {
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final Submitter submitter;
+    private final Supplier<String> refusal;
     private final RulesVersionGate gate;
     private final DivergenceDetector divergenceDetector;
     private final MemberThreads threads;
@@ -100,16 +102,19 @@ final class Proposer implements Replication {
         SubmitOutcome submit(byte[] proposal);
     }
 
+    /** @param refusal why this member takes no writes for the time being; empty if it does */
     Proposer(
             ReplicationGroup group,
             MemberChannels channels,
             Submitter submitter,
+            Supplier<String> refusal,
             RulesVersionGate gate,
             DivergenceDetector divergenceDetector,
             MemberThreads threads) {
         this.group = group;
         this.channels = channels;
         this.submitter = submitter;
+        this.refusal = refusal;
         this.gate = gate;
         this.divergenceDetector = divergenceDetector;
         this.threads = threads;
@@ -184,6 +189,12 @@ final class Proposer implements Replication {
         if (reason != null) {
             proposal.answer.completeExceptionally(
                     new ReadOnlyException("this member takes no writes: " + reason.getMessage(), reason));
+            return;
+        }
+        String refused = proposal.batches.isEmpty() ? "" : refusal.get();
+        if (!refused.isEmpty()) {
+            proposal.answer.completeExceptionally(
+                    new ReadOnlyException("this member takes no writes: " + refused, null));
             return;
         }
         if (leader == null) {

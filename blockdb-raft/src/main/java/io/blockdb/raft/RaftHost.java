@@ -1,13 +1,18 @@
 package io.blockdb.raft;
 
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.BlockDb;
 import io.blockdb.raft.calls.EventLoops;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberCredentials;
 import io.blockdb.raft.calls.MemberTls;
+import io.blockdb.raft.calls.RaftAdmission;
 import io.blockdb.raft.calls.RaftPort;
 import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.calls.ShardHeader;
+import io.blockdb.raft.health.AgreedClock;
+import io.blockdb.raft.health.MemberCondition;
+import io.blockdb.raft.health.SyncProbe;
 import io.blockdb.raft.log.Generation;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.LogCopies;
@@ -22,9 +27,12 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
@@ -42,13 +50,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: one thread until {@link #start} has returned, then any.
  */
-final class RaftHost {
+final class RaftHost implements RaftAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
 
     final MemberConfig config;
     final ShardSettings settings;
     final MemberChannels channels;
     final PeerVersions releases;
+    final SyncProbe probe;
     final MemberThreads.SharedPools threads;
     final CommitPushRpc.AwaitedCommitsByShard demands = new CommitPushRpc.AwaitedCommitsByShard();
 
@@ -64,6 +73,7 @@ final class RaftHost {
     private final AtomicLong supersededBy = new AtomicLong(-1);
     private volatile @Nullable RaftServer server;
     private volatile boolean closing;
+    private volatile Supplier<String> faultOfProgram = () -> "";
 
     RaftHost(MemberConfig config, ShardSettings settings) throws IOException {
         RaftPort.check(config.host(), config.raftPort(), config.credentials() != null || config.open());
@@ -79,6 +89,7 @@ final class RaftHost {
         this.directory = config.directory().resolve("raft");
         this.groups = directory.resolve("groups");
         this.releases = new PeerVersions(directory);
+        this.probe = new SyncProbe(config.options().environment().fileSystem(), directory);
     }
 
     /** Where a replica keeps its own files of Raft. */
@@ -105,9 +116,45 @@ final class RaftHost {
         return incarnation().peer();
     }
 
-    private boolean isInactive(RaftGroupId id) {
+    @Override
+    public boolean isInactive(RaftGroupId id) {
         RaftMember member = members.get(GroupIds.shardOf(id));
         return member != null && member.group().isInactive();
+    }
+
+    @Override
+    public boolean follows(RaftGroupId id, AppendEntriesRequestProto request) {
+        RaftMember member = members.get(GroupIds.shardOf(id));
+        return member != null && member.group().follows(request);
+    }
+
+    @Override
+    public boolean hangs(RaftGroupId id) {
+        RaftMember member = members.get(GroupIds.shardOf(id));
+        return member != null && member.disk.hangs();
+    }
+
+    /** As {@link RaftMember#reportFault}. */
+    void reportFault(Supplier<String> fault) {
+        faultOfProgram = fault;
+    }
+
+    /** What all replicas of this server tell the others about it. */
+    MemberInfo.ServerState state() {
+        AgreedClock clock = config.clock();
+        long newestBlock = members.values().stream()
+                .map(member -> member.openDatabase().engine().head())
+                .filter(Objects::nonNull)
+                .mapToLong(LedgerPoint::timestamp)
+                .max()
+                .orElse(0);
+        String fault = Stream.concat(
+                        members.values().stream().map(member -> member.disk.fault()), Stream.of(faultOfProgram.get()))
+                .filter(text -> !text.isEmpty())
+                .findFirst()
+                .orElse("");
+        return new MemberInfo.ServerState(
+                clock.isSet() ? clock.micros() : null, newestBlock, new MemberCondition(fault, clock.deviation()));
     }
 
     /** Who this server's replica of a shard is, as far as that is known yet. */
@@ -218,7 +265,7 @@ final class RaftHost {
                         .intercept(RaftPort.membersOnly(
                                 this::identity,
                                 () -> closing,
-                                this::isInactive,
+                                this,
                                 () -> members.values().forEach(RaftMember::onConnectionLost))));
         if (tls != null) {
             GrpcConfigKeys.TLS.setConf(parameters, tls);

@@ -10,7 +10,10 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.MemberService.SubmitOutcome;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.health.DiskMonitor;
 import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.log.ProposalHeader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +47,7 @@ public final class RaftMember implements AutoCloseable {
 
     private static final long UPKEEP_MILLIS = 1_000;
 
+    final DiskMonitor disk;
     private final MemberConfig config;
     private final Options options;
     private final Path directory;
@@ -86,8 +91,8 @@ public final class RaftMember implements AutoCloseable {
         this.group = new ReplicationGroup(shard);
         this.awaitedCommits = host.demands.of(shard);
         this.channels = new MemberChannels(host.channels, shard);
-        this.peerDirectory = new PeerDirectory(
-                group, channels, workers, options.environment().clock(), this::info, host::recordPeer);
+        this.peerDirectory =
+                new PeerDirectory(group, channels, workers, config.clock().own(), this::info, host::recordPeer);
         this.signer = new QuorumSigner(group, channels, peerDirectory);
         this.divergenceDetector = new DivergenceDetector(
                 group, channels, peerDirectory, workers, this::engine, this::applied, this::onDiverged);
@@ -98,7 +103,8 @@ public final class RaftMember implements AutoCloseable {
                 host.releases,
                 () -> shard == 0 || host.isUpgraded(),
                 this::openDatabase);
-        this.proposer = new Proposer(group, channels, this::submit, gate, divergenceDetector, threads);
+        this.proposer =
+                new Proposer(group, channels, this::submit, this::writeRefusal, gate, divergenceDetector, threads);
         this.reads =
                 new LinearizableReads(group, channels, proposer, config.times().election());
         this.keys = new MemberKeys(
@@ -109,10 +115,13 @@ public final class RaftMember implements AutoCloseable {
         this.forwarder = new RequestForwarder(group, channels, peerDirectory);
         this.snapshotInstaller =
                 new SnapshotInstaller(group, channels, workers, directory, this::engine, () -> stateMachine);
+        this.disk = new DiskMonitor(
+                config.nodeId() + " in " + GroupIds.name(shard),
+                host.probe,
+                config.times().election());
         this.faultMonitor = new FaultMonitor(
-                host, config, group, channels, proposer, snapshotInstaller, workers, this::engine, this::applied);
-        this.clocks = new ClockSkewMonitor(
-                config.nodeId(), config.times().maxClockSkew().toMillis(), peerDirectory, workers);
+                host, config, group, channels, proposer, disk, snapshotInstaller, workers, this::engine, this::applied);
+        this.clocks = new ClockSkewMonitor(host, group, peerDirectory, workers);
         this.purge = new LogPurger(group, proposer, () -> stateMachine, host.copiesOf(shard), workers);
         this.erasureTracker = new ErasureTracker(group, channels, workers, this::engine, () -> stateMachine, purge);
         this.answers = new MemberRequestHandler(
@@ -184,8 +193,9 @@ public final class RaftMember implements AutoCloseable {
     boolean canLead() {
         LedgerStateMachine machine = stateMachine;
         return !proposer.refuses()
-                && !clocks.isWrong()
-                && (machine == null || (machine.hasRoom() && !machine.awaitsBlocks()));
+                && clocks.canLead()
+                && faultMonitor.canLead()
+                && (machine == null || !machine.awaitsBlocks());
     }
 
     ReplicationGroup group() {
@@ -239,7 +249,9 @@ public final class RaftMember implements AutoCloseable {
 
     void begin() {
         threads.workers.execute(joiner::run);
-        threads.every(UPKEEP_MILLIS, this::tick);
+        threads.everyInWorker(UPKEEP_MILLIS, this::tick);
+        threads.everyInWorker(UPKEEP_MILLIS, () -> clocks.tick(joiner.isReady()));
+        faultMonitor.watchDisk(threads, this::engine);
         threads.everyInWorker(UPKEEP_MILLIS, this::maintainKeys);
         threads.everyInWorker(UPKEEP_MILLIS, this::stepDownIfUnhealthy);
         threads.everyInWorker(UPKEEP_MILLIS, forwarder::tick);
@@ -273,6 +285,7 @@ public final class RaftMember implements AutoCloseable {
 
         @Override
         public void initializeLedger() throws IOException {
+            clocks.requireTimeOfFounders();
             initializer.initializeLedger(RaftMember.this);
         }
 
@@ -293,6 +306,7 @@ public final class RaftMember implements AutoCloseable {
         public void catchUp() throws IOException, InterruptedException {
             // The members of a former generation may have a majority, so each first looks for a newer one.
             List<MemberStatus> unused = peerDirectory.members();
+            clocks.vote();
             try {
                 reads.awaitCurrent().get();
             } catch (ExecutionException e) {
@@ -303,6 +317,7 @@ public final class RaftMember implements AutoCloseable {
 
         @Override
         public void entered() {
+            clocks.vote();
             maintainKeys();
         }
 
@@ -322,7 +337,6 @@ public final class RaftMember implements AutoCloseable {
         faultMonitor.check();
         if (joiner.isReady()) {
             divergenceDetector.tick();
-            clocks.tick();
             reads.tick();
             unreachableFollowers.check(group.followers(), group::isLost);
             purge.tick();
@@ -330,12 +344,12 @@ public final class RaftMember implements AutoCloseable {
     }
 
     private void maintainKeys() {
-        if (joiner.isReady()) {
+        if (joiner.isReady() && config.clock().isSet()) {
             keys.tick();
         }
     }
 
-    /** A leader with a full disk or a wrong clock would refuse the writes of all members. */
+    /** A leader with a full or slow disk would hold up the writes of all members. */
     private void stepDownIfUnhealthy() {
         try {
             if (group.leads() && !canLead()) {
@@ -364,11 +378,23 @@ public final class RaftMember implements AutoCloseable {
 
     /** Proposes, because this member leads. */
     SubmitOutcome submit(byte[] proposal) {
-        LedgerStateMachine machine = stateMachine;
-        if (clocks.isWrong()) {
+        if (disk.hangs()
+                || (ProposalHeader.hasBatches(proposal)
+                        && !config.clock().refusal().isEmpty())) {
             return SubmitOutcome.NOT_APPENDED;
         }
-        return machine == null || machine.hasRoom() ? group.submit(proposal) : SubmitOutcome.DISK_FULL;
+        return disk.hasRoom() ? group.submit(proposal) : SubmitOutcome.DISK_FULL;
+    }
+
+    /** Why this member takes no writes for the time being; empty if it does. */
+    public String writeRefusal() {
+        Throwable delay = delay();
+        return delay == null ? config.clock().refusal() : String.valueOf(delay.getMessage());
+    }
+
+    /** Sets what tells the others why they cannot rely on this server. It gives an empty text while they can. */
+    public void reportFault(Supplier<String> fault) {
+        host.reportFault(fault);
     }
 
     /**
@@ -406,7 +432,12 @@ public final class RaftMember implements AutoCloseable {
 
     /** What this member waits for before it serves; empty once it does. */
     public String waitingFor() {
-        return joiner.isReady() ? divergenceDetector.pauseReason() : joiner.waitingFor();
+        if (!joiner.isReady()) {
+            return joiner.waitingFor() + peerDirectory.refusals();
+        }
+        return config.clock().isSet()
+                ? divergenceDetector.pauseReason()
+                : config.clock().refusal();
     }
 
     /** Why this member does not serve, cannot apply writes or is not up to date; empty if it is well. */
@@ -416,6 +447,7 @@ public final class RaftMember implements AutoCloseable {
             return String.valueOf(cause.getMessage());
         }
         String reason = waitingFor();
+        reason = reason.isEmpty() ? writeRefusal() : reason;
         return reason.isEmpty() ? faultMonitor.lag() : reason;
     }
 
@@ -474,19 +506,6 @@ public final class RaftMember implements AutoCloseable {
     /** How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had. */
     public long lagMillis() {
         return reads.lagMillis();
-    }
-
-    /** Age of the block at a height, or of this member's newest block if that is lower; 0 if it cannot be read. */
-    public long ageMillis(long height) {
-        Engine engine = database.engine();
-        long blocks = Math.min(height + 1, BlockTransfer.blocks(engine));
-        try {
-            long now = options.environment().clock().micros();
-            return blocks == 0 ? 0 : Math.max(0, now - engine.pointAt(blocks).timestamp()) / 1000;
-        } catch (IOException e) {
-            LOG.debug("block {} cannot be read", blocks - 1, e);
-            return 0;
-        }
     }
 
     /** Whether this member leads the cluster and takes proposals. */

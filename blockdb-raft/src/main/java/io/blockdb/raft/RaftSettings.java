@@ -58,6 +58,10 @@ final class RaftSettings {
         set(properties, "log.log-metadata.enabled", "false");
         set(properties, "log.appender.buffer.byte-limit", LogFiles.ENTRY_MAX);
         set(properties, "log.write.buffer.size", WRITE_BUFFER);
+        // Ratis would wait for room in this queue while it holds the lock of the log, which the threads of the
+        // connections need. A member whose disk hangs takes no entries instead.
+        set(properties, "log.queue.byte-limit", "2047MB");
+        set(properties, "log.queue.element-limit", "65536");
         set(properties, "log.segment.cache.num.max", "2");
         set(properties, "log.segment.cache.size.max", "64MB");
         // Members that are far behind fetch blocks, which they check, instead of files of Ratis.

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -117,6 +118,21 @@ final class ReplicationGroup {
         }
     }
 
+    /** As {@link #division}, for threads that must not wait. Ratis creates a part in a thread that also opens logs. */
+    RaftServer.@Nullable Division activeDivision() {
+        return isInactive() ? null : division();
+    }
+
+    /** Whether this member has taken the sender as the leader of its term. Ratis does so after it has synced that term. */
+    boolean follows(AppendEntriesRequestProto request) {
+        RaftServer.Division division = activeDivision();
+        RaftPeerId leader = division == null ? null : division.getInfo().getLeaderId();
+        return division != null
+                && leader != null
+                && leader.toByteString().equals(request.getServerRequest().getRequestorId())
+                && division.getInfo().getCurrentTerm() == request.getLeaderTerm();
+    }
+
     private RaftGroupId require() throws IOException {
         RaftGroupId id = id();
         if (id == null) {
@@ -192,7 +208,7 @@ final class ReplicationGroup {
 
     /** Appends a proposal to the log, if this member leads. */
     SubmitOutcome submit(byte[] proposal) {
-        RaftServer.Division division = division();
+        RaftServer.Division division = activeDivision();
         if (division == null) {
             return SubmitOutcome.NOT_APPENDED;
         }

@@ -40,6 +40,7 @@ final class ReplicationProgress {
     private long blocks;
 
     private volatile long stalledMillis;
+    private volatile boolean lacksCommitted;
     private volatile String problem = "";
 
     ReplicationProgress(
@@ -63,6 +64,16 @@ final class ReplicationProgress {
         return stalledMillis;
     }
 
+    /** Whether this member has been behind for too long without getting any further. */
+    boolean isStalled() {
+        return stalledMillis > BEHIND_MILLIS;
+    }
+
+    /** Whether the cluster has committed entries that this member has not applied a second later. */
+    boolean lacksCommitted() {
+        return lacksCommitted;
+    }
+
     /** Called once a second. Returns at once. */
     void check() {
         long now = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
@@ -77,7 +88,7 @@ final class ReplicationProgress {
         long behind = target == null ? 0 : now - behindSince;
         long stalled = Math.min(behind, now - advancedAt);
         stalledMillis = stalled;
-        if (stalled > BEHIND_MILLIS) {
+        if (isStalled()) {
             problem = "it has made no progress for " + stalled / 1000 + " seconds, although the cluster has a leader";
         } else {
             problem = behind > BEHIND_MILLIS ? "it is catching up, and " + behind / 1000 + " seconds behind" : "";
@@ -100,6 +111,7 @@ final class ReplicationProgress {
     }
 
     private void setTarget(@Nullable LogState leader, long now) {
+        lacksCommitted = leader != null && leader.committed() > index;
         if (leader == null || hasReached(leader)) {
             target = null;
         } else if (target == null) {

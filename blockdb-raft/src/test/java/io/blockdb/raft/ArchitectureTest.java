@@ -21,11 +21,18 @@ class ArchitectureTest {
 
     /** What each package may use of this module and of Ratis. */
     private static final Map<String, Set<String>> MAY_USE = Map.of(
-            "raft.calls", Set.of("ratis"),
-            "raft.log", Set.of("ratis"),
-            "raft.placement", Set.of("ratis", "raft.calls"),
-            "raft", Set.of("ratis", "raft.calls", "raft.log", "raft.placement"),
-            "shards", Set.of("raft", "raft.calls", "raft.placement"));
+            "raft.calls",
+            Set.of("ratis"),
+            "raft.log",
+            Set.of("ratis"),
+            "raft.health",
+            Set.of(),
+            "raft.placement",
+            Set.of("ratis", "raft.calls"),
+            "raft",
+            Set.of("ratis", "raft.calls", "raft.health", "raft.log", "raft.placement"),
+            "shards",
+            Set.of("raft", "raft.calls", "raft.placement"));
 
     private static final Pattern USE =
             Pattern.compile("io\\.blockdb\\.((?:raft|shards)(?:\\.[a-z]+)*)\\.[A-Z*]|org\\.apache\\.ratis\\.");

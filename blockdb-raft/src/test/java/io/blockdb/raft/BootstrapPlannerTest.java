@@ -34,7 +34,8 @@ class BootstrapPlannerTest {
                 0,
                 MemberInfo.Details.UNKNOWN,
                 List.of(),
-                MemberInfo.UNSAID_LEVEL);
+                MemberInfo.UNSAID_LEVEL,
+                MemberInfo.ServerState.UNKNOWN);
     }
 
     private static MemberInfo empty(String id) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.ByteWriter;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.RefusedException;
@@ -13,6 +14,7 @@ import io.blockdb.db.Retention;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.calls.WireCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +34,9 @@ class RetentionClusterTest {
 
     private static MemberInfo withoutLevel(MemberInfo info) throws IOException {
         byte[] said = info.encode();
-        return MemberInfo.decode("test", Arrays.copyOf(said, said.length - 1));
+        ByteWriter later = new ByteWriter(64).u8(info.level());
+        WireCodec.write(later, MemberInfo.ServerState.class, info.server());
+        return MemberInfo.decode("test", Arrays.copyOf(said, said.length - later.toBytes().length));
     }
 
     private static boolean isErased(BlockDb db, String key) throws IOException {

@@ -48,10 +48,29 @@ class SecurityTest {
                     MemberChannels other = new MemberChannels(MemberTls.of(OTHER), shard -> RecipientId.UNKNOWN);
                     MemberChannels plain = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
                 assertEquals("a", MemberService.info(same.to(address), 5_000).nodeId());
-                assertThrows(IOException.class, () -> MemberService.info(other.to(address), 5_000));
-                assertThrows(IOException.class, () -> MemberService.info(plain.to(address), 5_000));
+                awaitRefusal(other, address, "does not know the secret");
+                awaitRefusal(plain, address, "If it has a secret");
+                members.drawPort("absent");
+                assertEquals("", refusal(same, members.address("absent")));
+                assertEquals("", refusal(plain, members.address("absent")));
+            }
+            members.drawPort("c");
+            RaftMember newcomer = members.start(members.config("c", List.of(address), true));
+            Members.await(
+                    "the newcomer says why it waits",
+                    () -> newcomer.waitingFor().contains("secret"));
+            try (MemberChannels same = new MemberChannels(MemberTls.of(SECRET), shard -> RecipientId.UNKNOWN)) {
+                awaitRefusal(same, members.address("c"), "it has no secret");
             }
         }
+    }
+
+    private static String refusal(MemberChannels channels, String address) {
+        return channels.refusal(assertThrows(IOException.class, () -> MemberService.info(channels.to(address), 5_000)));
+    }
+
+    private static void awaitRefusal(MemberChannels channels, String address, String reason) {
+        Members.await(reason, () -> refusal(channels, address).contains(reason));
     }
 
     @Test

@@ -29,7 +29,7 @@ class TimesTest {
     private Path root;
 
     @Test
-    void aMemberWithAWrongClockIsNamedAndDoesNotLead() throws IOException {
+    void aMemberWithAWrongClockIsOutvotedAndNamedAndDoesNotLead() throws IOException {
         Environment system = Environment.system();
         Environment ahead =
                 new Environment(system.fileSystem(), () -> system.clock().micros() + HOUR_MICROS, system.randomness());
@@ -61,15 +61,9 @@ class TimesTest {
                     () -> members.member("b").members().stream()
                             .anyMatch(member -> member.nodeId().equals("a") && member.clockOffsetMillis() > 3_000_000));
             members.assertIdentical();
+            assertTrue(
+                    members.head("a").timestamp() < system.clock().micros() + HOUR_MICROS / 2, "no block has its time");
         }
-    }
-
-    @Test
-    void theMiddleOfTheClocksCounts() {
-        assertEquals(5, ClockSkewMonitor.median(List.of(0L, 5L, 6L)));
-        assertEquals(0, ClockSkewMonitor.median(List.of(0L, 5L, -6L)));
-        assertEquals(0, ClockSkewMonitor.median(List.of(0L, 5L)));
-        assertEquals(0, ClockSkewMonitor.median(List.of(0L)));
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.ByteWriter;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Condition;
@@ -13,6 +14,7 @@ import io.blockdb.db.ConflictException;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.calls.WireCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +71,9 @@ class UpgradeTest {
     /** What a member says, without the end that an older release does not send. */
     private static MemberInfo asOlder(MemberInfo info) throws IOException {
         byte[] said = info.encode();
-        int end = 2 + String.join(" ", info.upgraded()).length();
+        ByteWriter state = new ByteWriter(64);
+        WireCodec.write(state, MemberInfo.ServerState.class, info.server());
+        int end = state.toBytes().length + 2 + String.join(" ", info.upgraded()).length();
         return MemberInfo.decode("test", Arrays.copyOf(said, said.length - end));
     }
 

@@ -47,7 +47,7 @@ final class ConfigReloader {
             logs.levels(loaded.config().get(LoggingSettings.LEVEL));
             server.reload(certificates);
             if (certificates != null) {
-                certificates.warnings().forEach(LOG::warn);
+                certificates.warnings(InstantSource.system().instant()).forEach(LOG::warn);
                 LOG.info("New certificate in use: {}", certificates.description());
             }
             List<String> waiting = started.differences(loaded).stream()

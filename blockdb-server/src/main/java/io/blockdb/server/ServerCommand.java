@@ -101,7 +101,7 @@ final class ServerCommand {
         exposure.warnings().values().forEach(warning -> err.println("Warning: " + warning));
         Certificates certificates = Certificates.read(config, Instant.now());
         if (certificates != null) {
-            certificates.warnings().forEach(warning -> err.println("Warning: " + warning));
+            certificates.warnings(Instant.now()).forEach(warning -> err.println("Warning: " + warning));
         }
         if (task == ServerArguments.Task.CHECK_CONFIG) {
             out.println("The settings are valid" + (loaded.file() == null ? "" : ": " + loaded.file()));

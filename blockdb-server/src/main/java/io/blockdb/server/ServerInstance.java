@@ -25,9 +25,11 @@ import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.EmbeddedNode;
+import io.blockdb.server.node.MemberCertificateLoader;
 import io.blockdb.server.node.MemberNode;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.CallerAuthenticator;
+import io.blockdb.server.security.tls.CertificateExpiry;
 import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
@@ -36,8 +38,13 @@ import io.blockdb.text.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,10 +86,8 @@ record ServerInstance(
     private static ServerInstance start(
             ServerConfig config, @Nullable Certificates certificates, Environment environment, WitnessSetup witnesses)
             throws IOException {
-        InstantSource clock = Clocks.calendar();
         Warnings warnings = new Warnings();
         NetworkExposure.of(config).warnings().forEach(warnings::raise);
-        warnOf(certificates, warnings);
         FileDescriptorBudget handles = FileDescriptorBudget.of(config);
         String tooFew = handles.warning(config);
         if (tooFew != null) {
@@ -91,6 +96,7 @@ record ServerInstance(
         Timings timings = new Timings();
         Node node =
                 startNode(config, handles.options(config).withTimings(timings).withEnvironment(environment));
+        InstantSource clock = node.clock();
         MemoryBudget memory = MemoryBudget.ofHeap();
         NodeDuties duties = new NodeDuties(node);
         Metrics metrics = new Metrics(node, timings, warnings, duties, Version.number());
@@ -102,12 +108,7 @@ record ServerInstance(
         metrics.gauge("blockdb_client_memory_limit_bytes", "Memory that may be held for clients.", memory::max);
         try {
             AtomicReference<@Nullable Certificates> shown = new AtomicReference<>(certificates);
-            if (certificates != null) {
-                metrics.gauge(
-                        "blockdb_tls_certificate_expiry_timestamp_seconds",
-                        "Unix time at which the server's certificate expires.",
-                        () -> expiry(shown.get()));
-            }
+            watchCertificates(shown, node, duties, metrics, warnings);
             AnchorScheduler anchors = new AnchorScheduler(config, node, environment, witnesses.anchors(), duties);
             anchors.bindTo(metrics, warnings);
             CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.steady(), clock);
@@ -190,23 +191,48 @@ record ServerInstance(
                 config.get(DatabaseSettings.DISK_WATERMARK));
     }
 
-    private static double expiry(@Nullable Certificates shown) {
-        return shown == null ? Double.NaN : (double) shown.expiresAt().getEpochSecond();
-    }
-
-    private static void warnOf(@Nullable Certificates certificates, Warnings warnings) {
-        if (certificates == null || certificates.warnings().isEmpty()) {
-            warnings.clear("certificate");
-        } else {
-            warnings.raise("certificate", String.join("; ", certificates.warnings()));
+    private static void watchCertificates(
+            AtomicReference<@Nullable Certificates> shown,
+            Node node,
+            NodeDuties duties,
+            Metrics metrics,
+            Warnings warnings) {
+        Supplier<Certificates> ofServer = () -> Objects.requireNonNull(shown.get());
+        MemberCertificateLoader ofMember = node.memberCertificate();
+        List<Supplier<List<CertificateExpiry>>> files = new ArrayList<>();
+        if (shown.get() != null) {
+            files.add(() -> ofServer.get().expiries());
+            warnings.derive(
+                    "certificate",
+                    () -> String.join("; ", ofServer.get().warnings(node.clock().instant())));
+            metrics.gauge(
+                    "blockdb_tls_certificate_expiry_timestamp_seconds",
+                    "Unix time at which the server's certificate expires.",
+                    () -> (double) ofServer.get().expiresAt().getEpochSecond());
         }
+        if (ofMember != null) {
+            files.add(ofMember::expiries);
+            warnings.derive(
+                    "member_certificate",
+                    () -> String.join(
+                            "; ",
+                            CertificateExpiry.warnings(
+                                    ofMember.expiries(), node.clock().instant())));
+            duties.ofServer().add(ofMember.duty()).start();
+        }
+        metrics.gauges(
+                "blockdb_certificate_expiry_timestamp_seconds",
+                "Unix time at which the first certificate in the file of a setting expires.",
+                () -> files.stream()
+                        .flatMap(each -> each.get().stream())
+                        .collect(Collectors.toMap(file -> Map.of("setting", file.setting()), file ->
+                                (double) file.end().getEpochSecond())));
     }
 
     /** Uses other certificates for new connections. */
     void replaceCertificates(Certificates certificates) {
         http.replaceCertificates(certificates);
         shown.set(certificates);
-        warnOf(certificates, warnings);
     }
 
     /** Ends the streams of watchers, stops accepting requests, finishes those in progress, and closes the database. */

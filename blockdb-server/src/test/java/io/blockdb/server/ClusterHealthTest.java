@@ -6,15 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.Machine.Answer;
 import io.blockdb.testing.Directories;
+import io.blockdb.testing.Together;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** "Ready" and "healthy" can be relied on. */
 @Timeout(600)
@@ -31,6 +37,11 @@ class ClusterHealthTest {
             Machine first = cluster.members.get(0);
             Machine third = cluster.members.get(2);
             assertEquals("1", first.get("/cluster/health").field("losses_survived"));
+
+            // Nobody writes, so the member has not met the end of its disk yet.
+            third.disk.setUsable(0);
+            assertEquals("0", awaitCause(first, "node3: its disk").field("losses_survived"));
+            third.disk.setUsable(-1);
 
             third.close();
             Answer degraded = await(
@@ -88,6 +99,129 @@ class ClusterHealthTest {
                     .fields("key");
             assertEquals(
                     IntStream.range(0, KEYS).mapToObj(i -> "k" + i).sorted().toList(), keys);
+        }
+    }
+
+    private static Answer awaitCause(Machine asked, String part) throws Exception {
+        return await(
+                () -> asked.get("/cluster/health"),
+                health -> health.field("cause").contains(part));
+    }
+
+    /** Writes a key that lives for ten minutes through each member, and checks the times that the member gives. */
+    private static void assertRightTime(Machine... members) throws Exception {
+        for (Machine member : members) {
+            String key = "k" + System.nanoTime();
+            await(
+                    () -> member.send(
+                            "POST", "/api/v1/put", "{'table':'t','key':'" + key + "','value':'v','ttl_seconds':600}"),
+                    Answer::succeeded);
+            Answer entry = await(() -> member.get("/api/v1/get/" + key + "?table=t"), answer -> answer.status() < 500);
+            assertEquals(200, entry.status(), entry::body);
+            Answer health = member.get("/health");
+            for (String micros :
+                    List.of(entry.field("expires_at"), health.field("time"), health.field("newest_block"))) {
+                long off = TimeUnit.MICROSECONDS.toSeconds(Long.parseLong(micros))
+                        - Instant.now().getEpochSecond();
+                assertTrue(Math.abs(off) < 1800, () -> member.name + " is off by " + off + " s");
+            }
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void oneWrongClockIsOutvotedAndTwoStopTheWrites() throws Exception {
+        wrongClocks(1);
+    }
+
+    @Test
+    @Tag("soak")
+    void oneWrongClockIsOutvotedWithShards() throws Exception {
+        wrongClocks(2);
+    }
+
+    private void wrongClocks(int shards) throws Exception {
+        try (Machines cluster = new Machines(root, shards, false)) {
+            cluster.form();
+            Machine wrong = cluster.members.get(0);
+            Machine right = cluster.members.get(1);
+            await(
+                    () -> right.send("POST", "/api/v1/tables", "{'name':'t','policy':'versioned'}"),
+                    answer -> answer.succeeded() || answer.status() == 409);
+
+            wrong.setClockOffset(Duration.ofHours(3));
+            assertRightTime(wrong, right);
+            awaitCause(right, ": its clock is 3 hours ahead");
+
+            // Only the newest block shows which of two clocks is right.
+            Together.close(cluster.members);
+            wrong.setClockOffset(Duration.ofDays(1825));
+            cluster.start(wrong);
+            cluster.start(right);
+            assertRightTime(wrong, right);
+
+            right.setClockOffset(Duration.ofHours(-3));
+            await(() -> right.get("/health/ready"), ready -> ready.body().contains("the time is not known"));
+            Answer refused = right.send("POST", "/api/v1/put", "{'key':'refused','value':'v'}");
+            assertEquals(503, refused.status(), refused::body);
+            assertTrue(refused.body().contains("node1 says"), refused::body);
+            assertEquals("unhealthy", right.get("/cluster/health").field("status"));
+
+            right.setClockOffset(Duration.ZERO);
+            assertRightTime(wrong, right);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    @Tag("soak")
+    void aDiskThatHangsIsNamedWhileNobodyWrites(int shards) throws Exception {
+        try (Machines cluster = new Machines(root, shards, false)) {
+            cluster.form();
+            Machine hanging = cluster.members.get(0);
+            Machine other = cluster.otherThan(hanging);
+
+            hanging.hangDisk();
+            assertEquals("0", awaitCause(other, "has not finished a sync").field("losses_survived"));
+            for (int i = 0; i < KEYS; i++) {
+                String put = "{'key':'k" + i + "','value':'v'}";
+                await(
+                        () -> other.send("POST", "/api/v1/put", put),
+                        answer -> answer.succeeded() || answer.status() == 409);
+            }
+            hanging.releaseDisk();
+            cluster.awaitWhole();
+        }
+    }
+
+    @Test
+    @Tag("soak")
+    void anExpiredCertificateCountsAsALossUntilItsFileIsReplaced() throws Exception {
+        try (Machines cluster = new Machines(root, 1, false)) {
+            cluster.useCertificates();
+            cluster.form();
+            Machine expiring = cluster.members.get(0);
+            Machine other = cluster.otherThan(expiring);
+
+            await(
+                    () -> {
+                        cluster.issueCertificate(expiring, Duration.ofSeconds(10));
+                        return expiring.get("/health");
+                    },
+                    health -> health.body().contains("node1.pem: the certificate expire"));
+            assertTrue(expiring.get("/metrics")
+                    .body()
+                    .contains("blockdb_certificate_expiry_timestamp_seconds{setting=\"cluster.ca\"}"));
+            assertEquals(
+                    "0",
+                    awaitCause(other, "node1: its cluster.certificate expired").field("losses_survived"));
+            other.close();
+            cluster.start(other);
+            awaitCause(other, "node1: it is refused in the TLS handshake");
+            awaitCause(expiring, "node2: it refuses the TLS handshake");
+
+            cluster.issueCertificate(expiring, Duration.ofDays(365));
+            cluster.awaitWhole();
         }
     }
 }

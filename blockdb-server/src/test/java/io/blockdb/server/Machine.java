@@ -1,5 +1,6 @@
 package io.blockdb.server;
 
+import io.blockdb.io.Environment;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.FaultyDisk;
 import io.blockdb.testing.Cable;
@@ -16,6 +17,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +32,11 @@ final class Machine implements AutoCloseable {
     final int port;
     final FaultyDisk disk = new FaultyDisk();
 
+    /** The settings that name its certificate; empty if it has none. */
+    final Map<String, String> certificate = new HashMap<>();
+
     private final boolean wired;
+    private volatile long clockOffsetMicros;
     private @Nullable Cable cable;
     private @Nullable Server server;
 
@@ -75,8 +82,35 @@ final class Machine implements AutoCloseable {
         Map<String, String> all = new HashMap<>(settings);
         all.put("database.data_dir", directory.toString());
         all.put("server.port", Integer.toString(port));
-        server = Server.listen(ServerConfig.of(all), disk.environment());
+        all.putAll(certificate);
+        Environment real = disk.environment();
+        Environment.Clock clock = new Environment.Clock() {
+            @Override
+            public long micros() {
+                return real.clock().micros() + clockOffsetMicros;
+            }
+
+            @Override
+            public long nanos() {
+                return real.clock().nanos();
+            }
+        };
+        server = Server.listen(ServerConfig.of(all), new Environment(disk, clock, real.randomness()));
         cable = wired ? new Cable(port + Ports.MEMBER_DISTANCE) : null;
+    }
+
+    /** Sets how far its clock is ahead, at once and for later starts. */
+    void setClockOffset(Duration offset) {
+        clockOffsetMicros = TimeUnit.MICROSECONDS.convert(offset);
+    }
+
+    /** No sync of the running server returns until {@link #releaseDisk} or {@link #close}. */
+    void hangDisk() {
+        disk.hang(Objects.requireNonNull(server).node());
+    }
+
+    void releaseDisk() {
+        disk.goOn();
     }
 
     Cable cable() {
@@ -108,6 +142,7 @@ final class Machine implements AutoCloseable {
     /** Stops the server. It can be started again. */
     @Override
     public void close() throws IOException {
+        releaseDisk();
         Server running = server;
         Cable plugged = cable;
         server = null;

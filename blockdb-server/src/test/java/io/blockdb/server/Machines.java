@@ -1,18 +1,23 @@
 package io.blockdb.server;
 
 import io.blockdb.server.Machine.Answer;
+import io.blockdb.server.security.tls.TestAuthority;
+import io.blockdb.testing.Cable;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Together;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The machines of one cluster, as a careful operator's script sees them: through HTTP. */
 final class Machines implements AutoCloseable {
@@ -34,6 +39,7 @@ final class Machines implements AutoCloseable {
     private final int shards;
     private final boolean wired;
     private int created;
+    private @Nullable TestAuthority authority;
 
     Machines(Path root, int shards, boolean wired) {
         this.root = root;
@@ -65,8 +71,26 @@ final class Machines implements AutoCloseable {
         return moved;
     }
 
+    /** From now on, a machine that starts without a certificate gets one for a year. */
+    void useCertificates() throws Exception {
+        authority = new TestAuthority(root.resolve("certificates"), Duration.ofDays(3650));
+    }
+
+    /** Replaces the files of a machine's certificate. */
+    void issueCertificate(Machine machine, Duration validFor) throws IOException {
+        try {
+            machine.certificate.putAll(
+                    Objects.requireNonNull(authority).issue(machine.name, validFor, "127.0.0.1", Cable.HOST));
+        } catch (Exception e) {
+            throw new IOException("no certificate for " + machine.name, e);
+        }
+    }
+
     /** Starts a machine with the list of all members. */
     void start(Machine machine) throws IOException {
+        if (authority != null && machine.certificate.isEmpty()) {
+            issueCertificate(machine, Duration.ofDays(365));
+        }
         Map<String, String> own = new HashMap<>(settings);
         own.put("cluster.node_id", machine.name);
         own.put("cluster.peers", members.stream().map(Machine::entry).collect(Collectors.joining(",")));

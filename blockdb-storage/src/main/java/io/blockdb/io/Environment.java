@@ -4,6 +4,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Everything that the engine needs from outside. No other code of the engine reads a clock, uses random numbers or
@@ -40,6 +41,11 @@ public record Environment(FileSystem fileSystem, Clock clock, Randomness randomn
          */
         default long jumpMicros() {
             return 0;
+        }
+
+        /** Why this time may be wrong, so that no value should be erased for its age; null if there is no reason. */
+        default @Nullable String doubt() {
+            return null;
         }
 
         /** For measuring elapsed time, like {@link System#nanoTime}. */

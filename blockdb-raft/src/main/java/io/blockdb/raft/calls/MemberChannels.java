@@ -1,5 +1,6 @@
 package io.blockdb.raft.calls;
 
+import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -80,6 +81,11 @@ public final class MemberChannels implements AutoCloseable {
         if (channel != null) {
             channel.enterIdle();
         }
+    }
+
+    /** Explains a failed call if the other server runs, but the two do not accept each other. Otherwise empty. */
+    public String refusal(IOException failure) {
+        return ConnectionRefusal.explain(failure, tls != null);
     }
 
     /** Ends the open lines, and keeps the connections. */

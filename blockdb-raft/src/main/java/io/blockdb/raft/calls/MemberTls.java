@@ -24,7 +24,9 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.apache.ratis.grpc.GrpcTlsConfig;
@@ -47,17 +49,21 @@ public final class MemberTls {
     private MemberTls() {}
 
     public static GrpcTlsConfig of(MemberCredentials credentials) {
-        MemberCertificate certificate =
-                credentials instanceof ClusterSecret secret ? issue(secret) : (MemberCertificate) credentials;
+        return credentials instanceof MemberCertificate certificate
+                ? mutual(certificate.own, certificate.trust)
+                : issue((ClusterSecret) credentials);
+    }
+
+    private static GrpcTlsConfig mutual(KeyManager own, TrustManager trust) {
         return GrpcTlsConfig.newBuilder()
                 .setMutualTls(true)
-                .setKeyManager(certificate.own())
-                .setTrustManager(certificate.authorities())
+                .setKeyManager(own)
+                .setTrustManager(trust)
                 .setProtocols("TLSv1.3")
                 .build();
     }
 
-    private static MemberCertificate issue(ClusterSecret secret) {
+    private static GrpcTlsConfig issue(ClusterSecret secret) {
         try {
             byte[] seed = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
                     .generateSecret(new PBEKeySpec(secret.characters(), SALT, ROUNDS, 256))
@@ -68,7 +74,7 @@ public final class MemberTls {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             KeyPair own = generator.generateKeyPair();
-            return new MemberCertificate(
+            return mutual(
                     new SingleKeyManager(own.getPrivate(), certificate(own.getPublic(), issuer)),
                     new SingleIssuerTrustManager(trusted));
         } catch (GeneralSecurityException e) {

@@ -7,9 +7,10 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Arrays;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
-import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -19,6 +20,7 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -38,10 +40,12 @@ public final class RaftPort {
     /** The call id of a message of Raft whose sender needs no answer, unless it fails. */
     public static final long NO_ANSWER = Long.MAX_VALUE;
 
+    private static final long DISK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
     private RaftPort() {}
 
     /**
-     * Lines and lanes are answered in the thread of their connection. Returns null for all other calls, which may wait and
+     * Pipelined streams and direct appends are answered in the thread of their connection. Returns null for all other calls, which may wait and
      * get a thread of gRPC.
      */
     static @Nullable Executor executorOf(ServerCall<?, ?> call, Metadata headers) {
@@ -79,15 +83,10 @@ public final class RaftPort {
      *
      * @param identities that of this server's replica of a shard
      * @param closing whether this member is closing: Ratis then logs every message of the leader as an error, so it gets none
-     * @param away whether this member's part of a group is suspended or starting. Ratis would pass a message to a part that
-     *     has not started yet, which then never starts
      * @param callBroke is run when a call of Raft breaks off
      */
     public static ServerInterceptor membersOnly(
-            IntFunction<RecipientId> identities,
-            BooleanSupplier closing,
-            Predicate<RaftGroupId> away,
-            Runnable callBroke) {
+            IntFunction<RecipientId> identities, BooleanSupplier closing, RaftAdmission admission, Runnable callBroke) {
         return new ServerInterceptor() {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -100,8 +99,9 @@ public final class RaftPort {
                             call,
                             next.startCall(withoutNeedlessAnswers(call), headers),
                             self,
+                            executorOf(call, headers) != null,
                             closing,
-                            away,
+                            admission,
                             callBroke);
                 }
                 if (!Rpc.MEMBER.equals(service) && !Calls.NAME.equals(service)) {
@@ -140,8 +140,12 @@ public final class RaftPort {
     private static final class RaftCall<Q> extends SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, ?> call;
         private final ByteString self;
+
+        /** Whether the thread of the connection handles the messages. It serves all groups, so it must not wait. */
+        private final boolean direct;
+
         private final BooleanSupplier closing;
-        private final Predicate<RaftGroupId> away;
+        private final RaftAdmission admission;
         private final Runnable callBroke;
         private boolean refused;
 
@@ -149,14 +153,16 @@ public final class RaftPort {
                 ServerCall<Q, ?> call,
                 ServerCall.Listener<Q> target,
                 ByteString self,
+                boolean direct,
                 BooleanSupplier closing,
-                Predicate<RaftGroupId> away,
+                RaftAdmission admission,
                 Runnable callBroke) {
             super(target);
             this.call = call;
             this.self = self;
+            this.direct = direct;
             this.closing = closing;
-            this.away = away;
+            this.admission = admission;
             this.callBroke = callBroke;
         }
 
@@ -174,12 +180,32 @@ public final class RaftPort {
             if (!receiver.equals(self)) {
                 refused = true;
                 refuse(call, STRANGER, "it is " + self.toStringUtf8() + ", not " + receiver.toStringUtf8());
-            } else if (away.test(ProtoUtils.toRaftGroupId(header.getRaftGroupId()))) {
+            } else if (!admit(ProtoUtils.toRaftGroupId(header.getRaftGroupId()), message)) {
                 refused = true;
                 refuse(call, Status.UNAVAILABLE, "this member does not take part in that group now");
             } else {
                 super.onMessage(message);
             }
+        }
+
+        /** While the disk hangs, a call with a thread of its own waits here. Inside Ratis it would hold locks and memory. */
+        private boolean admit(RaftGroupId group, Q message) {
+            if (direct) {
+                return message instanceof AppendEntriesRequestProto append && admission.follows(group, append);
+            }
+            while (admission.hangs(group) && !isHeartbeatOfLeader(group, message)) {
+                if (isOver() || Context.current().isCancelled()) {
+                    return false;
+                }
+                LockSupport.parkNanos(DISK_WAIT_NANOS);
+            }
+            return !admission.isInactive(group);
+        }
+
+        private boolean isHeartbeatOfLeader(RaftGroupId group, Q message) {
+            return message instanceof AppendEntriesRequestProto append
+                    && append.getEntriesCount() == 0
+                    && admission.follows(group, append);
         }
 
         private static RaftRpcRequestProto header(Object message) {

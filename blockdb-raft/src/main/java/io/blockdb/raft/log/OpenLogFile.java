@@ -75,6 +75,16 @@ public final class OpenLogFile {
         }
     }
 
+    /** Whether an entry is in this file or comes later. Ratis reads older entries from the disk unless it has cached them. */
+    public static boolean covers(RaftLog log, long index) {
+        try {
+            @Nullable Object segment = RatisInternals.SEGMENT.invoke(RatisInternals.CACHE.invoke(log));
+            return segment != null && (long) RatisInternals.START.invoke(segment) <= index;
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
     /** Closes the file and begins the next one, if it has an entry at or before an index. */
     public static void close(RaftLog log, long index) throws IOException {
         SegmentedRaftLog files = (SegmentedRaftLog) log;

@@ -44,6 +44,11 @@ public record ProposalHeader(long term, long proposer, long number, long timesta
                 .zeros(LENGTH - LEADERS_PART);
     }
 
+    /** Whether a proposal has a batch, so that it may make a block. */
+    public static boolean hasBatches(byte[] proposal) {
+        return proposal[LENGTH] != 0;
+    }
+
     /** Fills in the leader's part. */
     public static void complete(byte[] proposal, long timestamp, long blocks, Hash lastHash) {
         ByteBuffer.wrap(proposal).position(LEADERS_PART).putLong(timestamp).putLong(blocks);

@@ -161,7 +161,7 @@ final class DatabaseCollector implements MultiCollector {
             OptionalLong oldest = open.stream().mapToLong(OpenPart::sequence).min();
             long micros = oldest.isEmpty()
                     ? 0
-                    : Clocks.now(0).time() - db.blockOf(oldest.getAsLong()).timestamp();
+                    : replica.clocks(0).time() - db.blockOf(oldest.getAsLong()).timestamp();
             families.gauge(
                             "blockdb_shard_open_parts",
                             "Transactions that are prepared and have not ended.",
@@ -201,7 +201,12 @@ final class DatabaseCollector implements MultiCollector {
                         "blockdb_node_openings",
                         "How often the database was opened, or closed to be reopened, since the server started.",
                         node.openings())
-                .gauges("blockdb_warning", "1 for each warning in /health.", "name", warnings.active(stats), text -> 1);
+                .gauges(
+                        "blockdb_warning",
+                        "1 for each warning in /health.",
+                        "name",
+                        warnings.active(node, stats),
+                        text -> 1);
     }
 
     private void health(MetricFamilies families, ClusterHealth health) {
@@ -320,8 +325,8 @@ final class DatabaseCollector implements MultiCollector {
                         counts.lockTimeouts());
     }
 
-    private static void server(MetricFamilies families, Stats stats) {
-        Clocks clocks = Clocks.now(stats.headTimestamp());
+    private void server(MetricFamilies families, Stats stats) {
+        Clocks clocks = node.clocks(stats.headTimestamp());
         families.gauge(
                         "blockdb_clock_jump_seconds",
                         "How far the machine's clock is ahead of the time in use; 0 unless it has jumped.",

@@ -1,6 +1,7 @@
 package io.blockdb.server.metrics;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.blockdb.db.Clocks;
 import io.blockdb.db.Stats;
 import io.blockdb.db.Timings;
 import io.blockdb.server.node.Node;
@@ -178,6 +179,11 @@ public final class Metrics implements AutoCloseable {
     /** The database's statistics; null: no database is open. */
     public @Nullable Stats stats() {
         return DatabaseCollector.stats(node);
+    }
+
+    /** As {@link Node#clocks}. */
+    public Clocks clocks(long newestBlock) {
+        return node.clocks(newestBlock);
     }
 
     /** Stops measuring. */

@@ -1,7 +1,7 @@
 package io.blockdb.server.metrics;
 
-import io.blockdb.db.Clocks;
 import io.blockdb.db.Stats;
+import io.blockdb.server.node.Node;
 import java.util.Collections;
 import java.util.Map;
 import java.util.SortedMap;
@@ -54,13 +54,13 @@ public final class Warnings {
      *
      * @param stats the database's statistics; null: no database is open
      */
-    public SortedMap<String, String> active(@Nullable Stats stats) {
+    public SortedMap<String, String> active(Node node, @Nullable Stats stats) {
         SortedMap<String, String> all = new TreeMap<>(active());
         String unsigned = stats == null ? null : stats.signingProblem();
         if (unsigned != null) {
             all.put("not_signed", "checkpoints cannot be signed, so new entries cannot be proved: " + unsigned);
         }
-        String clock = stats == null ? null : Clocks.now(stats.headTimestamp()).problem();
+        String clock = stats == null ? null : node.clocks(stats.headTimestamp()).problem();
         if (clock != null) {
             all.put("clock", clock);
         }

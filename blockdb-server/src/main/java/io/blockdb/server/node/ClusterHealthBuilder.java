@@ -2,10 +2,12 @@ package io.blockdb.server.node;
 
 import io.blockdb.raft.MemberStatus;
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.health.MemberCondition;
 import io.blockdb.raft.placement.ClusterTopology;
 import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.server.node.ClusterHealth.Problem;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -16,14 +18,17 @@ final class ClusterHealthBuilder {
             + " 'blockdb-cli cluster recover --help' if they are lost";
 
     private final List<Problem> problems = new ArrayList<>();
+    private final Map<String, MemberStatus> servers = new HashMap<>();
     private boolean available = true;
     private int lossesSurvived = Integer.MAX_VALUE;
 
-    private ClusterHealthBuilder() {}
+    private ClusterHealthBuilder(List<MemberStatus> members) {
+        members.forEach(member -> servers.put(member.nodeId(), member));
+    }
 
     /** Of a cluster with one ledger. */
     static ClusterHealth of(List<MemberStatus> members) {
-        ClusterHealthBuilder survey = new ClusterHealthBuilder();
+        ClusterHealthBuilder survey = new ClusterHealthBuilder(members);
         Map<String, String> voters = new TreeMap<>();
         members.forEach(member -> voters.put(member.nodeId(), member.problem()));
         survey.add(0, members.stream().anyMatch(member -> member.role().equals("LEADER")), voters);
@@ -31,13 +36,13 @@ final class ClusterHealthBuilder {
     }
 
     /** Of a cluster with shards. */
-    static ClusterHealth of(ClusterTopology topology, int shards, int replicationFactor) {
-        ClusterHealthBuilder survey = new ClusterHealthBuilder();
+    static ClusterHealth of(List<MemberStatus> members, ClusterTopology topology, int shards, int replicationFactor) {
+        ClusterHealthBuilder survey = new ClusterHealthBuilder(members);
         int wanted = Math.min(replicationFactor, topology.members().size());
         for (int shard = 0; shard < shards; shard++) {
             Map<String, String> voters = new TreeMap<>();
             for (Voter voter : topology.voters(shard)) {
-                voters.put(voter.nodeId(), problem(topology, shard, voter));
+                voters.put(voter.nodeId(), survey.problem(topology, shard, voter));
             }
             survey.add(shard, topology.leader(shard) != null, voters);
             if (!voters.isEmpty() && voters.size() < wanted) {
@@ -50,12 +55,16 @@ final class ClusterHealthBuilder {
         return survey.result();
     }
 
-    private static String problem(ClusterTopology topology, int shard, Voter voter) {
+    private String problem(ClusterTopology topology, int shard, Voter voter) {
         ReplicaStatus replica = topology.of(shard, voter);
         if (replica != null) {
             return replica.problem();
         }
-        return topology.of(0, voter) == null ? MemberStatus.SILENT : "it has lost its replica, and must copy it again";
+        if (topology.of(0, voter) != null) {
+            return "it has lost its replica, and must copy it again";
+        }
+        MemberStatus server = servers.get(voter.nodeId());
+        return server == null || server.reachable() ? MemberStatus.SILENT : server.problem();
     }
 
     /** @param voters the problem of each, or an empty text */
@@ -66,10 +75,16 @@ final class ClusterHealthBuilder {
         }
         int working = 0;
         for (Map.Entry<String, String> voter : voters.entrySet()) {
-            if (voter.getValue().isEmpty()) {
+            MemberStatus server = servers.get(voter.getKey());
+            MemberCondition condition = server == null ? MemberCondition.NONE : server.condition();
+            String fault = voter.getValue().isEmpty() ? condition.fault() : voter.getValue();
+            if (fault.isEmpty()) {
                 working++;
             } else {
-                problems.add(new Problem(shard, voter.getKey(), voter.getValue()));
+                problems.add(new Problem(shard, voter.getKey(), fault));
+            }
+            if (!condition.warning().isEmpty()) {
+                problems.add(new Problem(shard, voter.getKey(), condition.warning()));
             }
         }
         int majority = voters.size() / 2 + 1;

@@ -7,6 +7,7 @@ import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.raft.health.AgreedClock;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.settings.DatabaseSettings;
@@ -34,6 +35,7 @@ public final class MemberNode extends ReplicaNode {
 
     private final @Nullable NodeShards shards;
     private final Options options;
+    private final @Nullable MemberCertificateLoader certificate;
     private final Thread starting = new Thread(this::enter, "blockdb-member-start");
     private final CompletableFuture<RaftMember> entered = new CompletableFuture<>();
 
@@ -51,14 +53,16 @@ public final class MemberNode extends ReplicaNode {
                         options.environment().fileSystem(),
                         config.get(DatabaseSettings.DATA_DIR),
                         config.get(DatabaseSettings.DISK_WATERMARK)),
-                options.environment().clock()::micros);
+                options.environment().clock());
         this.shards = config.get(ClusterSettings.SHARDS) > 1 ? new NodeShards(this) : null;
+        this.certificate =
+                config.get(ClusterSettings.CERTIFICATE).isPresent() ? new MemberCertificateLoader(config) : null;
         this.options = options.withOpeningCancelled(() -> stopped);
     }
 
     /** Starts a member and returns at once. {@link #status} says what it waits for, {@link #awaitOpen} how that ended. */
     public static MemberNode start(ServerConfig config, Options options) {
-        MemberNode node = new MemberNode(config, options);
+        MemberNode node = new MemberNode(config, AgreedClock.install(options));
         node.starting.setDaemon(true);
         node.starting.start();
         return node;
@@ -69,6 +73,7 @@ public final class MemberNode extends ReplicaNode {
             MemberConfig settings = settings();
             RaftMember started = startMember(settings);
             started.answerWith(this::answer);
+            started.reportFault(this::fault);
             member = started;
             for (String reason = started.waitingFor(); !reason.isEmpty(); reason = started.waitingFor()) {
                 if (stopped) {
@@ -87,11 +92,21 @@ public final class MemberNode extends ReplicaNode {
         }
     }
 
+    /** Why the others cannot rely on this server; empty if they can. */
+    private String fault() {
+        try {
+            checkRoom();
+            return certificate == null ? "" : certificate.fault(clock.instant());
+        } catch (IOException e) {
+            return "its disk has no room for writes. Free some space (" + e.getMessage() + ")";
+        }
+    }
+
     /** Names of hosts may get their addresses later than this server starts. */
     private MemberConfig settings() throws IOException {
         for (; ; ) {
             try {
-                return MemberSettings.of(config, options);
+                return MemberSettings.of(config, options, certificate);
             } catch (UnavailableException e) {
                 if (stopped) {
                     throw e;
@@ -144,6 +159,11 @@ public final class MemberNode extends ReplicaNode {
     }
 
     @Override
+    public @Nullable MemberCertificateLoader memberCertificate() {
+        return certificate;
+    }
+
+    @Override
     public NodeStatus status() {
         NodeStatus status = super.status();
         return shards != null && status.healthy() ? new NodeStatus(status.state(), shards.problem()) : status;
@@ -168,14 +188,16 @@ public final class MemberNode extends ReplicaNode {
         if (held == null || stopped) {
             return new ClusterHealth(List.of(new ClusterHealth.Problem(0, nodeId(), status().cause())), false, 0);
         }
+        List<MemberStatus> recent = held.recentMembers();
+        List<MemberStatus> members = (fresh && replicas == null) || recent.isEmpty() ? held.members() : recent;
         if (replicas != null) {
             return ClusterHealthBuilder.of(
+                    members,
                     fresh ? replicas.topology() : replicas.lastTopology(),
                     replicas.count(),
                     config.get(ClusterSettings.REPLICATION_FACTOR));
         }
-        List<MemberStatus> recent = held.recentMembers();
-        return ClusterHealthBuilder.of(fresh || recent.isEmpty() ? held.members() : recent);
+        return ClusterHealthBuilder.of(members);
     }
 
     @Override

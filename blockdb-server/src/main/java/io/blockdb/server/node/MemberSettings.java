@@ -4,12 +4,10 @@ import io.blockdb.db.Options;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberTimeouts;
 import io.blockdb.raft.calls.ClusterSecret;
-import io.blockdb.raft.calls.MemberCertificate;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.config.ServerSettings;
-import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -30,7 +28,8 @@ final class MemberSettings {
      *
      * @throws UnavailableException if this server's own address is not known yet
      */
-    static MemberConfig of(ServerConfig config, Options options) throws IOException {
+    static MemberConfig of(ServerConfig config, Options options, @Nullable MemberCertificateLoader certificate)
+            throws IOException {
         List<Peer> peers = new ArrayList<>(config.peers());
         String join = config.get(ClusterSettings.JOIN).orElse(null);
         if (join != null) {
@@ -55,9 +54,7 @@ final class MemberSettings {
                         config.get(ClusterSettings.WATCHDOG_TIMEOUT)),
                 config.get(DatabaseSettings.DATA_DIR),
                 options,
-                config.get(ClusterSettings.CERTIFICATE).isEmpty()
-                        ? secret(config)
-                        : Certificates.readMember(config, MemberCertificate::new),
+                certificate == null ? secret(config) : certificate.load(),
                 true); // Whether it may be unprotected was decided when the server started (Exposure).
     }
 

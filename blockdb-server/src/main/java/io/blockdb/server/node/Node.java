@@ -2,6 +2,7 @@ package io.blockdb.server.node;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.Clocks;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DutyStatus;
 import io.blockdb.db.KeyRotation;
@@ -15,6 +16,7 @@ import io.blockdb.service.LocalStore;
 import io.blockdb.service.Replica;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -45,6 +47,21 @@ public interface Node extends Replica, AutoCloseable {
      */
     @Override
     BlockDb database() throws UnavailableException;
+
+    /** The time in use. In a cluster it is the one that the members agree on. */
+    default InstantSource clock() {
+        return Clocks.calendar();
+    }
+
+    /** The time in use, that of the machine, and that of the newest block. */
+    default Clocks clocks(long newestBlock) {
+        return Clocks.now(newestBlock);
+    }
+
+    /** Null unless this is a member that proves itself with a certificate. */
+    default @Nullable MemberCertificateLoader memberCertificate() {
+        return null;
+    }
 
     /** All keys of the cluster, without a check of rights. Faces get it from {@code security.CallerAuthenticator}. */
     default HostedStore store() {

@@ -192,7 +192,7 @@ public final class NodeShards {
         private final int shard;
 
         OneShard(int shard) {
-            super(member.config, member.disk(), member.micros);
+            super(member.config, member.disk(), member.clock);
             this.shard = shard;
         }
 

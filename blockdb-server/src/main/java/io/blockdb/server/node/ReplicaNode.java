@@ -1,10 +1,14 @@
 package io.blockdb.server.node;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.Clocks;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DutyStatus;
+import io.blockdb.db.Engine;
 import io.blockdb.db.ReadOnlyException;
+import io.blockdb.io.Environment;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.MemberStatus;
@@ -15,11 +19,11 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.ErasedValue;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,12 +36,23 @@ abstract class ReplicaNode extends LocalNode {
     private static final String CANDIDATE = "Candidate";
 
     final ServerConfig config;
-    final LongSupplier micros;
+    final Environment.Clock clock;
 
-    ReplicaNode(ServerConfig config, DiskSpaceMonitor disk, LongSupplier micros) {
+    ReplicaNode(ServerConfig config, DiskSpaceMonitor disk, Environment.Clock clock) {
         super(disk);
         this.config = config;
-        this.micros = micros;
+        this.clock = clock;
+    }
+
+    @Override
+    public InstantSource clock() {
+        return clock::instant;
+    }
+
+    @Override
+    public Clocks clocks(long newestBlock) {
+        long time = clock.micros();
+        return new Clocks(time, time + clock.jumpMicros(), newestBlock);
     }
 
     /** The replica in whatever state, or null if there is none now. */
@@ -145,6 +160,10 @@ abstract class ReplicaNode extends LocalNode {
                     NodeStatus.State.READ_ONLY,
                     "the cluster has no leader now: a majority of its members must reach each other");
         }
+        String refusal = held.writeRefusal();
+        if (!refusal.isEmpty()) {
+            return new NodeStatus(NodeStatus.State.READ_ONLY, refusal);
+        }
         NodeStatus status = writable(held.openDatabase());
         String lag = held.problem();
         return status.healthy()
@@ -160,7 +179,7 @@ abstract class ReplicaNode extends LocalNode {
         }
         List<MemberStatus> members = held.members();
         MemberStatus self = members.get(0);
-        long now = micros.getAsLong();
+        long now = clock.micros();
         long longest = members.stream().mapToLong(MemberStatus::blocks).max().orElse(0);
         return new ClusterStatus(
                 config.get(ClusterSettings.NAME),
@@ -183,9 +202,26 @@ abstract class ReplicaNode extends LocalNode {
                 Math.max(0, status.blocks() - 1),
                 status.headHash(),
                 lag,
-                lag == 0 ? 0 : own.ageMillis(status.blocks()),
+                lag == 0 ? 0 : ageMillis(own.openDatabase().engine(), status.blocks(), now),
                 status.clockOffsetMillis(),
                 status.holdsErased());
+    }
+
+    /** Age of the block at a height, or of the newest block if that is lower; 0 if it cannot be read. */
+    private static long ageMillis(Engine engine, long height, long now) {
+        LedgerPoint head = engine.head();
+        try {
+            return head == null
+                    ? 0
+                    : Math.max(
+                                    0,
+                                    now
+                                            - engine.pointAt(Math.min(height + 1, head.blocks()))
+                                                    .timestamp())
+                            / 1000;
+        } catch (IOException unreadable) {
+            return 0;
+        }
     }
 
     private static String state(MemberStatus status) {

@@ -3,7 +3,6 @@ package io.blockdb.server.redis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.access.TokenText;
-import io.blockdb.db.Clocks;
 import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.CallerAuthenticator;
@@ -166,7 +165,7 @@ final class RedisClientState {
     void renew() {
         try {
             if (login.end() != Long.MAX_VALUE
-                    && login.end() <= Clocks.calendar().millis()) {
+                    && login.end() <= services.gate().calendar().millis()) {
                 loggedOut("the token has expired");
             }
             Caller unused = guard().now();

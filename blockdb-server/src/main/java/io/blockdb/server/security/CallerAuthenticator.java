@@ -401,4 +401,9 @@ public final class CallerAuthenticator {
     private static String limited(String name) {
         return name.length() > Principal.NAME_LENGTH_MAX ? name.substring(0, Principal.NAME_LENGTH_MAX) : name;
     }
+
+    /** The time by which tokens expire. */
+    public InstantSource calendar() {
+        return calendar;
+    }
 }

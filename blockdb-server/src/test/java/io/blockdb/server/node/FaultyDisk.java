@@ -7,9 +7,12 @@ import io.blockdb.io.MappedFile;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.UncachedFile;
 import io.blockdb.io.WritableFile;
+import io.blockdb.raft.RaftMember;
+import io.blockdb.testing.HangingRaftLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +26,7 @@ public final class FaultyDisk implements FileSystem {
     private final FileSystem real = new DiskFileSystem();
     private volatile Rule rule = (operation, file) -> false;
     private volatile long usable = -1;
+    private volatile CompletableFuture<?> syncs = CompletableFuture.completedFuture(null);
     private volatile @Nullable CountDownLatch gate;
 
     /** What can be made to fail. */
@@ -70,8 +74,23 @@ public final class FaultyDisk implements FileSystem {
         gate = new CountDownLatch(1);
     }
 
+    /** From now on no sync returns, also not those of the Raft logs that a node has open. */
+    public void hang(Node node) {
+        if (syncs.isDone()) {
+            syncs = new CompletableFuture<>();
+        }
+        NodeShards shards = node.shards();
+        for (int shard = 0; shard < (shards == null ? 1 : shards.count()); shard++) {
+            RaftMember replica = ((ReplicaNode) node.ledger(shard)).started();
+            if (replica != null) {
+                HangingRaftLog.until(syncs, replica);
+            }
+        }
+    }
+
     /** Nobody waits any more. */
     public void goOn() {
+        syncs.complete(null);
         CountDownLatch held = gate;
         gate = null;
         if (held != null) {
@@ -111,6 +130,7 @@ public final class FaultyDisk implements FileSystem {
 
             @Override
             public void sync() throws IOException {
+                syncs.join();
                 check(Operation.SYNC, path);
                 file.sync();
             }
@@ -202,6 +222,7 @@ public final class FaultyDisk implements FileSystem {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
+        syncs.join();
         real.syncDirectory(directory);
     }
 

@@ -7,15 +7,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.config.NetworkExposure;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.security.tls.CertificateExpiry;
 import io.blockdb.server.security.tls.Identity;
+import io.blockdb.server.security.tls.TestAuthority;
 import io.blockdb.testing.Ports;
 import io.blockdb.tls.TlsException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +85,39 @@ class MemberCertificatesTest {
         }
     }
 
+    @Test
+    void aRefusedMemberSaysWhyAndJoinsOnceItsFilesAreReplaced() throws Exception {
+        int first = Ports.reserve();
+        int second = Ports.reserve();
+        TestAuthority authority = new TestAuthority(data.resolve("files"), Duration.ofDays(400));
+        Map<String, String> ofA = settings("a", "member", first, "b:127.0.0.1:1:" + second);
+        Map<String, String> ofB = settings("b", "member", second, "a:127.0.0.1:1:" + first);
+        ofA.putAll(authority.issue("a", Duration.ofDays(365), "127.0.0.1"));
+        ofB.putAll(authority.issue("b", Duration.ofDays(29), "127.0.0.9"));
+        try (MemberNode a = start(ofA);
+                MemberNode b = start(ofB)) {
+            while (!a.status().cause().matches(".*refused in the TLS handshake.*IP address 127.0.0.1.*")) {
+                TimeUnit.MILLISECONDS.sleep(20);
+            }
+            MemberCertificateLoader loader = Objects.requireNonNull(b.memberCertificate());
+            List<CertificateExpiry> before = loader.expiries();
+            assertEquals(1, CertificateExpiry.warnings(before, Instant.now()).size());
+            assertEquals("", loader.fault(Instant.now()));
+            assertTrue(loader.fault(Instant.now().plus(Duration.ofDays(30))).contains("expired"));
+
+            authority.issue("b", Duration.ofDays(365), "127.0.0.1");
+            stranger.writeKey(data.resolve("files/b.key"));
+            assertThrows(TlsException.class, loader::load);
+            assertEquals(before, loader.expiries());
+
+            authority.issue("b", Duration.ofDays(365), "127.0.0.1");
+            loader.duty().attempt();
+            a.awaitOpen();
+            b.awaitOpen();
+            assertEquals(List.of(), CertificateExpiry.warnings(loader.expiries(), Instant.now()));
+        }
+    }
+
     /** A server of HTTP/2 speaks first. */
     private static boolean isAnswered(@Nullable Identity caller, int port) throws Exception {
         try (SSLSocket socket = (SSLSocket) Identity.client(caller, List.of(member))
@@ -97,7 +136,7 @@ class MemberCertificatesTest {
     void aCertificateOfAnotherAuthorityIsNamedAtTheStart() {
         ServerConfig config = ServerConfig.of(settings("a", "stranger", 2, "b:127.0.0.1:1"));
 
-        TlsException refused = assertThrows(TlsException.class, () -> MemberSettings.of(config, config.options()));
+        TlsException refused = assertThrows(TlsException.class, new MemberCertificateLoader(config)::load);
 
         assertTrue(refused.getMessage().contains("stranger.pem"), refused.getMessage());
         assertTrue(refused.getMessage().contains("from an authority in"), refused.getMessage());

@@ -1,7 +1,6 @@
 package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.blockdb.db.Clocks;
 import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Stats;
 import io.blockdb.server.http.HttpForwarder;
@@ -91,7 +90,7 @@ record HealthResource(
             json.writeNumberField("total_records", stats == null ? 0 : stats.entries());
             json.writeBooleanField("integrity_verified", survey.verified());
             json.writeStringField("integrity", survey.integrity());
-            ClockHealth.write(json, Clocks.now(stats == null ? 0 : stats.headTimestamp()));
+            ClockHealth.write(json, monitoring.metrics().clocks(stats == null ? 0 : stats.headTimestamp()));
             if (backup.isOn()) {
                 json.writeObjectFieldStart("backup");
                 json.writeStringField("state", backupState());
@@ -101,7 +100,7 @@ record HealthResource(
             AnchorResource.health(json, monitoring.anchors().status());
             write(json, duties);
             json.writeArrayFieldStart("warnings");
-            for (String warning : monitoring.warnings().active(stats).values()) {
+            for (String warning : monitoring.warnings().active(node, stats).values()) {
                 json.writeString(warning);
             }
             for (String warning : report.warnings()) {

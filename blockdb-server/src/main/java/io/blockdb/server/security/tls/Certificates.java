@@ -17,14 +17,11 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiFunction;
-import javax.net.ssl.KeyManager;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -38,23 +35,40 @@ public final class Certificates {
     /** The enabled protocol versions. */
     public static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
-    /** Warn this long before a certificate expires. */
-    private static final Duration SOON = Duration.ofDays(14);
-
     private static final String UNLOCK = "set tls.key_password_file, or BLOCKDB_TLS_KEY_PASSWORD, to its password";
 
     private final SSLContext context;
     private final ClientAuth clientAuth;
     private final X509Certificate certificate;
+    private final List<CertificateExpiry> expiries;
     private final List<String> warnings;
 
     private Certificates(
-            SSLContext context, ClientAuth clientAuth, X509Certificate certificate, List<String> warnings) {
+            SSLContext context,
+            ClientAuth clientAuth,
+            X509Certificate certificate,
+            List<CertificateExpiry> expiries,
+            List<String> warnings) {
         this.context = context;
         this.clientAuth = clientAuth;
         this.certificate = certificate;
+        this.expiries = List.copyOf(expiries);
         this.warnings = List.copyOf(warnings);
     }
+
+    /**
+     * What the files for the connections between members hold.
+     *
+     * @param key this member's key
+     * @param chain its certificate, and those of intermediate authorities
+     * @param authorities whom it trusts
+     * @param expiries of the chain, and of the authorities
+     */
+    public record OfMember(
+            PrivateKey key,
+            List<X509Certificate> chain,
+            List<X509Certificate> authorities,
+            List<CertificateExpiry> expiries) {}
 
     /**
      * Reads the files.
@@ -70,23 +84,22 @@ public final class Certificates {
         if (certificateFile == null || keyFile == null) {
             return null;
         }
-        List<X509Certificate> chain =
-                named("tls.certificate", () -> PemFile.read(certificateFile).certificates());
+        List<X509Certificate> chain = certificates("tls.certificate", certificateFile);
         String password = password(config);
         PrivateKey key = named(
                 "tls.key",
                 () -> PrivateKeyFile.read(
                         keyFile, password, UNLOCK, chain.get(0).getPublicKey()));
         List<String> warnings = new ArrayList<>();
-        if (now.isAfter(chain.get(0).getNotAfter().toInstant())) {
-            warnings.add(certificateFile + ": the certificate expired on "
-                    + chain.get(0).getNotAfter().toInstant());
+        List<CertificateExpiry> expiries =
+                new ArrayList<>(List.of(CertificateExpiry.of("tls.certificate", certificateFile, chain)));
+        Path authorityFile = config.get(TlsSettings.CLIENT_CA).orElse(null);
+        List<X509Certificate> authorities = List.of();
+        if (authorityFile != null) {
+            authorities = certificates("tls.client_ca", authorityFile);
+            expiries.add(CertificateExpiry.of("tls.client_ca", authorityFile, authorities));
         }
-        Instant end = chain.get(0).getNotAfter().toInstant();
-        if (now.isBefore(end) && now.plus(SOON).isAfter(end)) {
-            warnings.add(certificateFile + ": the certificate expires on " + end);
-        }
-        if (config.get(TlsSettings.CLIENT_CA).isPresent() && config.get(TlsSettings.CLIENT_AUTH) == ClientAuth.NONE) {
+        if (authorityFile != null && config.get(TlsSettings.CLIENT_AUTH) == ClientAuth.NONE) {
             warnings.add(
                     "tls.client_ca is set, but tls.client_auth is \"none\": clients are not asked for a certificate");
         }
@@ -100,11 +113,8 @@ public final class Certificates {
         try {
 
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(
-                    TlsStores.keyManagers(key, chain),
-                    trust("tls.client_ca", config.get(TlsSettings.CLIENT_CA).orElse(null)),
-                    null);
-            return new Certificates(context, config.get(TlsSettings.CLIENT_AUTH), chain.get(0), warnings);
+            context.init(TlsStores.keyManagers(key, chain), TlsStores.trustManagers(authorities), null);
+            return new Certificates(context, config.get(TlsSettings.CLIENT_AUTH), chain.get(0), expiries, warnings);
         } catch (GeneralSecurityException e) {
             throw new TlsException(certificateFile, "cannot be used: " + e.getMessage(), e);
         }
@@ -113,28 +123,36 @@ public final class Certificates {
     /**
      * Reads the files for the connections between the members of a cluster.
      *
-     * @param result puts this member's key and the trusted authorities together
+     * @param inUse what was read before, or null. It is the result if no certificate has changed
      * @throws TlsException if a file cannot be used, or if the other members would refuse the certificate
      */
-    public static <T> T readMember(ServerConfig config, BiFunction<KeyManager, TrustManager, T> result)
-            throws IOException {
+    public static OfMember readMember(ServerConfig config, @Nullable OfMember inUse) throws IOException {
         Path certificateFile = config.get(ClusterSettings.CERTIFICATE).orElseThrow();
         Path keyFile = config.get(ClusterSettings.KEY).orElseThrow();
         Path authorityFile = config.get(ClusterSettings.CA).orElseThrow();
-        List<X509Certificate> chain =
-                named("cluster.certificate", () -> PemFile.read(certificateFile).certificates());
+        List<X509Certificate> chain = certificates("cluster.certificate", certificateFile);
+        List<X509Certificate> authorities = certificates("cluster.ca", authorityFile);
+        if (inUse != null && inUse.chain().equals(chain) && inUse.authorities().equals(authorities)) {
+            return inUse;
+        }
         String password = password(config);
         PrivateKey key = named(
                 "cluster.key",
                 () -> PrivateKeyFile.read(
                         keyFile, password, UNLOCK, chain.get(0).getPublicKey()));
         try {
-            X509TrustManager authorities = (X509TrustManager) trust("cluster.ca", authorityFile)[0];
+            X509TrustManager trust = (X509TrustManager) TlsStores.trustManagers(authorities)[0];
             X509Certificate[] own = chain.toArray(new X509Certificate[0]);
             // TLS 1.3 has no name for the key exchange.
-            authorities.checkClientTrusted(own, "UNKNOWN");
-            authorities.checkServerTrusted(own, "UNKNOWN");
-            return result.apply(TlsStores.keyManagers(key, chain)[0], authorities);
+            trust.checkClientTrusted(own, "UNKNOWN");
+            trust.checkServerTrusted(own, "UNKNOWN");
+            return new OfMember(
+                    key,
+                    chain,
+                    authorities,
+                    List.of(
+                            CertificateExpiry.of("cluster.certificate", certificateFile, chain),
+                            CertificateExpiry.of("cluster.ca", authorityFile, authorities)));
         } catch (GeneralSecurityException e) {
             throw new TlsException(
                     certificateFile,
@@ -174,13 +192,8 @@ public final class Certificates {
         return password;
     }
 
-    /** The authorities in the file of a setting; none without a file. */
-    private static TrustManager[] trust(String setting, @Nullable Path file)
-            throws GeneralSecurityException, IOException {
-        return TlsStores.trustManagers(
-                file == null
-                        ? List.of()
-                        : named(setting, () -> PemFile.read(file).certificates()));
+    private static List<X509Certificate> certificates(String setting, Path file) throws IOException {
+        return named(setting, () -> PemFile.read(file).certificates());
     }
 
     private static boolean readableByAll(Path file) throws IOException {
@@ -209,8 +222,14 @@ public final class Certificates {
         return certificate.getNotAfter().toInstant();
     }
 
+    /** Of the certificate with its chain, and of the authorities for clients. */
+    public List<CertificateExpiry> expiries() {
+        return expiries;
+    }
+
     /** Warnings for the operator, one sentence each. */
-    public List<String> warnings() {
-        return warnings;
+    public List<String> warnings(Instant now) {
+        return Stream.concat(CertificateExpiry.warnings(expiries, now).stream(), warnings.stream())
+                .toList();
     }
 }

@@ -161,10 +161,10 @@ class CertificatesTest {
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
         Instant end = rsa.certificate().getNotAfter().toInstant();
 
-        assertEquals("", warnings(certificate, key, end.minus(Duration.ofDays(15))));
+        assertEquals("", warnings(certificate, key, end.minus(Duration.ofDays(31))));
         assertEquals(
                 certificate + ": the certificate expires on " + end,
-                warnings(certificate, key, end.minus(Duration.ofDays(13))));
+                warnings(certificate, key, end.minus(Duration.ofDays(29))));
     }
 
     @Test
@@ -173,7 +173,9 @@ class CertificatesTest {
         Certificates certificates =
                 read(certificate, rsa.writeKey(temp.resolve("k.pem")), Map.of("tls.client_ca", certificate.toString()));
 
-        assertTrue(certificates.warnings().get(0).contains("clients are not asked for a certificate"), "warned");
+        assertTrue(
+                certificates.warnings(Instant.now()).get(0).contains("clients are not asked for a certificate"),
+                "warned");
     }
 
     @Test
@@ -188,7 +190,7 @@ class CertificatesTest {
 
     private static String warnings(Path certificate, Path key, Instant now) throws IOException {
         Certificates certificates = Certificates.read(tls(certificate, key, Map.of()), now);
-        return certificates == null ? "none" : String.join("\n", certificates.warnings());
+        return certificates == null ? "none" : String.join("\n", certificates.warnings(now));
     }
 
     private static void assertRefused(String why, Path certificate, Path key) {

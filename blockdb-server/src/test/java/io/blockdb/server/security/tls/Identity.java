@@ -43,7 +43,7 @@ public record Identity(PrivateKey key, X509Certificate certificate) {
                         "-ext",
                         "san=ip:127.0.0.1,dns:localhost",
                         "-validity",
-                        "30",
+                        "45",
                         "-storetype",
                         "PKCS12",
                         "-keystore",

@@ -1,0 +1,22 @@
+package io.blockdb.raft.calls;
+
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+
+/** Tells the {@link RaftPort} whether Ratis may get a message now. No method waits. */
+public interface RaftAdmission {
+    /**
+     * Whether this member's part of a group is suspended or starting. Ratis would pass a message to a part that has not
+     * started yet, which then never starts.
+     */
+    boolean isInactive(RaftGroupId group);
+
+    /**
+     * Whether this member already follows the sender, in the sender's term. If not, Ratis may be syncing a term or a vote,
+     * and holds the lock of the group meanwhile.
+     */
+    boolean follows(RaftGroupId group, AppendEntriesRequestProto request);
+
+    /** Whether the disk of this member's part of a group hangs. */
+    boolean hangs(RaftGroupId group);
+}

@@ -1,0 +1,113 @@
+package io.blockdb.raft;
+
+import static io.blockdb.raft.Members.bytes;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.RecipientId;
+import io.blockdb.testing.HangingRaftLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.util.ProtoUtils;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The syncs of one member do not return. */
+@Timeout(180)
+class HangingDiskTest {
+    /** The watchdog is off, because it would take the lead away too. */
+    private static final MemberTimeouts TIMES =
+            new MemberTimeouts(Duration.ofMillis(150), Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ZERO);
+
+    @TempDir
+    private Path root;
+
+    @Test
+    @Tag("full")
+    void aLeaderHandsOverSaysWhyAndReturnsWithItsDisk() throws IOException {
+        try (Members members = new Members(root, "a", "b", "c")) {
+            for (String name : List.of("a", "b", "c")) {
+                members.start(members.config(name, members.peersOf(name), false).withTimes(TIMES));
+            }
+            members.awaitSettled();
+            members.makeLeader("a");
+            RaftMember hanging = members.member("a");
+            CompletableFuture<Void> released = new CompletableFuture<>();
+            HangingRaftLog.until(released, hanging);
+            try {
+                Members.await("b takes a write", () -> {
+                    try {
+                        members.database("b").put(bytes("k" + System.nanoTime()), bytes("v"));
+                        return true;
+                    } catch (OutcomeUnknownException | ReadOnlyException e) {
+                        return false;
+                    }
+                });
+                Members.await("a knows that the others go on", () -> hanging.delay() != null);
+                assertFalse(hanging.canLead());
+                Exception refused = assertThrows(
+                        ReadOnlyException.class, () -> hanging.database().put(bytes("refused"), bytes("v")));
+                assertTrue(refused.getMessage().contains("has not finished a sync"), refused::getMessage);
+            } finally {
+                released.complete(null);
+            }
+            members.awaitSettled();
+            hanging.database().put(bytes("after"), bytes("v"));
+            members.assertIdentical();
+        }
+    }
+
+    /** Ratis holds the lock of a group while it syncs a new term. */
+    @Test
+    void theThreadOfTheConnectionsDoesNotWaitForTheLockOfAGroup() throws Exception {
+        try (Members members = new Members(root, "a");
+                MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
+            members.startAll();
+            RaftServer.Division division = members.division("a");
+            CompletableFuture<Status> closed = new CompletableFuture<>();
+            var call = channels.appendEntries(division.getPeer());
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            closed.complete(status);
+                        }
+                    },
+                    new Metadata());
+
+            synchronized (division) {
+                call.sendMessage(AppendEntriesRequestProto.newBuilder()
+                        .setLeaderTerm(division.getInfo().getCurrentTerm() - 1)
+                        .setServerRequest(RaftRpcRequestProto.newBuilder()
+                                .setRequestorId(division.getId().toByteString())
+                                .setReplyId(division.getId().toByteString())
+                                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(
+                                        division.getMemberId().getGroupId())))
+                        .build());
+                assertEquals(
+                        Status.Code.UNAVAILABLE, closed.get(1, TimeUnit.MINUTES).getCode());
+                assertEquals(
+                        "a",
+                        MemberService.info(channels.to(members.address("a")), 60_000)
+                                .nodeId());
+            }
+        }
+    }
+}

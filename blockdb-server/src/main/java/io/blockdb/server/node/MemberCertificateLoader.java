@@ -1,0 +1,77 @@
+package io.blockdb.server.node;
+
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
+import io.blockdb.raft.calls.MemberCertificate;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.security.tls.CertificateExpiry;
+import io.blockdb.server.security.tls.Certificates;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a member's certificate as its files have it. Files that cannot be used change nothing.
+ *
+ * <p>Threading: any thread.
+ */
+public final class MemberCertificateLoader {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberCertificateLoader.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(2);
+
+    private final ServerConfig config;
+    private final MemberCertificate certificate = new MemberCertificate();
+    private volatile Certificates.@Nullable OfMember inUse;
+
+    MemberCertificateLoader(ServerConfig config) {
+        this.config = config;
+    }
+
+    /** Reads the files. The result is always the same object. */
+    synchronized MemberCertificate load() throws IOException {
+        Certificates.OfMember before = inUse;
+        Certificates.OfMember read = Certificates.readMember(config, before);
+        if (!read.equals(before)) {
+            certificate.replace(read.key(), read.chain(), read.authorities());
+            inUse = read;
+            LOG.info(
+                    "The member's certificate is valid until {}",
+                    read.expiries().get(0).end());
+            CertificateExpiry.warnings(read.expiries(), Instant.now()).forEach(LOG::warn);
+        }
+        return certificate;
+    }
+
+    /** A new duty that reads the files again and again. */
+    public Duty duty() {
+        return new Duty("certificate", "reading the member's certificate", this::reload)
+                .every(INTERVAL)
+                .retryAfter(INTERVAL, INTERVAL);
+    }
+
+    private StepResult reload() throws IOException {
+        MemberCertificate unused = load();
+        return StepResult.DONE;
+    }
+
+    /** Of the certificates in use. */
+    public List<CertificateExpiry> expiries() {
+        Certificates.OfMember current = inUse;
+        return current == null ? List.of() : current.expiries();
+    }
+
+    /** Says so if the member's own certificate has expired; else empty. Java accepts an authority that has. */
+    String fault(Instant now) {
+        return expiries().stream()
+                .limit(1)
+                .filter(file -> now.isAfter(file.end()))
+                .map(file -> "its " + file.setting() + " expired on " + file.end()
+                        + ", so it cannot open new connections. Replace the file")
+                .findFirst()
+                .orElse("");
+    }
+}

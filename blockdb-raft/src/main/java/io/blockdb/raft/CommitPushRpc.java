@@ -236,7 +236,7 @@ public final class CommitPushRpc implements RpcType {
                     || awaited.get() > getRaftLog().getLastCommittedIndex();
         }
 
-        /** Sends what is due through the lane, if that is free. */
+        /** Sends what is due through the direct appender, if that is free. */
         private void useDirectAppender() {
             boolean entries = super.hasAppendEntries() && !isSpare();
             if (entries || owesCommit()) {
@@ -278,7 +278,7 @@ public final class CommitPushRpc implements RpcType {
             }
         }
 
-        /** Whether something becomes due soon: entries that the lane holds back, or the announcement of a commit. */
+        /** Whether something becomes due soon: entries that the direct appender holds back, or the announcement of a commit. */
         private boolean isBehind() {
             long next = directAppender.isActive()
                     ? getRaftLog().getNextIndex()

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * The short way from the leader to a follower that has confirmed everything that it was sent. It carries the messages of
  * Ratis, but the thread that has something to send sends it, and the threads of the connection handle request and answer.
  *
- * <p>The lane knows only success. It changes nothing in Ratis until the follower has confirmed a request. After any other
+ * <p>This appender knows only success. It changes nothing in Ratis until the follower has confirmed a request. After any other
  * outcome it closes, and the appender of Ratis sends the same entries. That appender also sends all heartbeats and large
  * entries. Only one of the two has entries under way.
  *
@@ -110,7 +110,7 @@ final class DirectAppender {
         return match >= Math.max(0, leftUpTo) && follower.getNextIndex() == match + 1;
     }
 
-    /** Whether the appender of Ratis may send entries now. The lane then waits until those in the log are confirmed. */
+    /** Whether the appender of Ratis may send entries now. This one then waits until those in the log are confirmed. */
     synchronized boolean fallBackToRatis() {
         long last = log.getNextIndex() - 1;
         if (isActive() || follower.getNextIndex() > last) {
@@ -121,7 +121,7 @@ final class DirectAppender {
     }
 
     /**
-     * Sends one message if the lane is free: the entries that the follower lacks, or else only the newest commit, which
+     * Sends one message if none is under way: the entries that the follower lacks, or else only the newest commit, which
      * needs no answer. Returns the commit that the message names; -1 if none was sent.
      */
     synchronized long send(boolean withEntries) {
@@ -214,7 +214,7 @@ final class DirectAppender {
         appender.notifyLogAppender();
     }
 
-    /** Opens the lane when it can be used, and closes it if an answer is late. Called with each heartbeat at least. */
+    /** Opens the stream when it can be used, and closes it if an answer is late. Called with each heartbeat at least. */
     synchronized void tick() {
         Timestamp sentAt = stream == null ? null : stream.sentAt;
         if (sentAt != null && sentAt.elapsedTimeMs() > PATIENCE_MILLIS) {
@@ -240,7 +240,7 @@ final class DirectAppender {
         Stream open = stream;
         stream = null;
         if (open != null) {
-            LOG.debug("the lane to {} closes: {}", follower.getId(), reason);
+            LOG.debug("the direct stream to {} closes: {}", follower.getId(), reason);
             open.call.halfClose();
         }
     }

@@ -70,8 +70,8 @@ class DirectAppenderTest {
     }
 
     @BeforeEach
-    void awaitLanes() {
-        Members.await("both followers get their entries through a lane", () -> {
+    void awaitDirectAppenders() {
+        Members.await("both followers get their entries directly", () -> {
             members.makeLeader("a");
             int before = entriesSentByRatis.get();
             awaitEverywhere(put("a", 1));
@@ -132,7 +132,7 @@ class DirectAppenderTest {
     }
 
     @Test
-    void ratisSendsAgainWhatHasFailedInALane() throws IOException {
+    void ratisSendsAgainWhatHasFailedInTheDirectAppender() throws IOException {
         AtomicInteger failures = new AtomicInteger();
         for (String name : FOLLOWERS) {
             AtomicBoolean failed = new AtomicBoolean();

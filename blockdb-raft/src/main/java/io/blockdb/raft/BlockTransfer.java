@@ -3,6 +3,7 @@ package io.blockdb.raft;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
+import io.blockdb.db.LedgerFork;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.raft.MemberService.BlockSink;
@@ -10,6 +11,7 @@ import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.PrefetchedResponses;
 import io.blockdb.raft.calls.Rpc;
+import io.blockdb.raft.generations.ForkRecords;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.service.Task;
 import java.io.EOFException;
@@ -33,7 +35,6 @@ final class BlockTransfer {
     private static final int END_LENGTH = 3 * Long.BYTES;
 
     private static final long ANSWER_MILLIS = 3_000;
-    private static final String START_EMPTY = "Keep its data directory, and start it with an empty one";
 
     private BlockTransfer() {}
 
@@ -42,7 +43,7 @@ final class BlockTransfer {
         if (fromHeight > to.blocks()) {
             throw new MemberRefusedException(
                     "this server's ledger has " + fromHeight + " blocks, and the cluster's has " + to.blocks()
-                            + ": it holds writes that this cluster never had. " + START_EMPTY);
+                            + ": it holds writes that this cluster never had. " + ForkRecords.ADVICE);
         }
         if (fromHeight < to.blocks()) {
             try (LedgerCursor cursor = engine.blocksFrom(fromHeight)) {
@@ -74,8 +75,9 @@ final class BlockTransfer {
         }
         String own = String.valueOf(engine.ledgerId());
         if (!own.equals(member.ledgerId())) {
-            throw new MemberRefusedException("this server holds ledger " + own + ", and the cluster of "
-                    + member.nodeId() + " holds " + member.ledgerId() + ". " + START_EMPTY);
+            throw new MemberRefusedException(
+                    "this server holds ledger " + own + ", and the cluster of " + member.nodeId() + " holds "
+                            + member.ledgerId() + ". Keep its data directory, and start it with an empty one");
         }
         long blocks = Math.min(head.blocks(), member.blocks());
         Hash other = Task.await(MemberService.state(channels.to(member.raftAddress()), blocks, ANSWER_MILLIS))
@@ -83,8 +85,18 @@ final class BlockTransfer {
         if (!other.equals(engine.pointAt(blocks).lastHash())) {
             throw new MemberRefusedException(
                     "the ledgers differ: block " + (blocks - 1) + " of this server is not that of " + member.nodeId()
-                            + ", so it holds writes that this cluster never had. " + START_EMPTY);
+                            + ", so it holds writes that this cluster never had. " + ForkRecords.ADVICE);
         }
+    }
+
+    /** Where a ledger leaves that of a server, which may belong to another generation. */
+    static LedgerFork findFork(MemberInfo other, MemberChannels channels, Engine engine) throws IOException {
+        Channel server = channels.toAnyCluster(other.raftAddress());
+        return LedgerFork.find(
+                engine,
+                other.blocks(),
+                blocks -> Task.await(MemberService.state(server, blocks, ANSWER_MILLIS))
+                        .lastHash());
     }
 
     /**

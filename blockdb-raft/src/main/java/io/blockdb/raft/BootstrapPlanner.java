@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Decides how a node that belongs to no group gets into one. Every node asks all others what they hold, again and again:
  *
  * <ul>
- *   <li>If one belongs to a group, the node joins that; of several generations the newest.
+ *   <li>If one belongs to a group, the node joins that; of several generations the newest that has not lost.
  *   <li>If all have answered and none does, one node forms the group and the others join it: the one with the longest ledger, and of
  *       equal ones the one with the smallest name. After a recovery, the best {@link FormerLog} is applied before.
  *   <li>Otherwise it waits: a node that does not answer may hold the ledger.
@@ -64,14 +64,20 @@ final class BootstrapPlanner {
         }
         MemberInfo member = known.stream()
                 .filter(node -> node.group() != null)
-                .max(Comparator.comparingLong((MemberInfo node) -> Generation.of(node.group()))
+                .max(Comparator.comparing((MemberInfo node) -> node.details().supersededBy() < 0)
+                        .thenComparingLong(node -> Generation.of(node.group()))
                         .thenComparing(node -> !node.leader().isEmpty()))
                 .orElse(null);
         if (member != null) {
-            return isLeftBehind(member, own)
-                    ? new Step.Wait(member.nodeId() + " still belongs to the former cluster. Stop it, and run"
-                            + " 'cluster recover' on its data directory or empty that")
-                    : new Step.Join(member);
+            if (!isLeftBehind(member, own)) {
+                return new Step.Join(member);
+            }
+            return new Step.Wait(
+                    member.leader().isEmpty()
+                            ? member.nodeId()
+                                    + " still belongs to the former cluster, which has no leader now. If that is lost for good, stop "
+                                    + member.nodeId() + " and run 'cluster recover' on its data directory"
+                            : FormerCluster.refusal(member));
         }
         if (!silent.isEmpty()) {
             return new Step.Wait("waiting for " + String.join(", ", silent) + " to answer");

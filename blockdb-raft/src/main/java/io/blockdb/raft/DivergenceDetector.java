@@ -8,6 +8,7 @@ import io.blockdb.raft.calls.BlockingCalls;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.QuorumReplies;
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.generations.DivergedHistoryException;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.service.Task;
 import java.io.IOException;
@@ -22,7 +23,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +45,7 @@ final class DivergenceDetector {
 
     private static final long ANSWER_MILLIS = 3_000;
 
+    private final RaftHost host;
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final PeerDirectory peerDirectory;
@@ -52,6 +56,12 @@ final class DivergenceDetector {
     private final AtomicBoolean comparing = new AtomicBoolean();
 
     private volatile String doubt = "";
+
+    /** The term whose leader was found to have all blocks of this member; -1 for none. */
+    private volatile long checkedTerm = -1;
+
+    /** Whether this member was outvoted, and has yet to find where its ledger leaves the leader's. */
+    private volatile boolean seeksFork;
 
     /**
      * A ledger up to a block.
@@ -75,6 +85,7 @@ final class DivergenceDetector {
 
     /** @param outvoted called when this member's ledger cannot have a majority */
     DivergenceDetector(
+            RaftHost host,
             ReplicationGroup group,
             MemberChannels channels,
             PeerDirectory peerDirectory,
@@ -82,6 +93,7 @@ final class DivergenceDetector {
             Supplier<Engine> engine,
             Supplier<@Nullable AppliedPoint> applied,
             Consumer<DivergedHistoryException> outvoted) {
+        this.host = host;
         this.group = group;
         this.channels = channels;
         this.peerDirectory = peerDirectory;
@@ -195,9 +207,7 @@ final class DivergenceDetector {
             return;
         }
         if (2 * differences.size() >= members) {
-            DivergedHistoryException stop = new DivergedHistoryException(String.join("; ", differences));
-            outvoted.accept(stop);
-            throw stop;
+            throw stop(String.join("; ", differences));
         }
         if (!differences.isEmpty() && doubt.isEmpty()) {
             doubt = "the ledgers of this cluster differ, and none has a majority: " + String.join("; ", differences)
@@ -205,6 +215,78 @@ final class DivergenceDetector {
             LOG.error("{}", doubt);
         }
         throw new IOException(doubt.isEmpty() ? "waiting until a majority confirms this member's ledger" : doubt);
+    }
+
+    private DivergedHistoryException stop(String differences) {
+        DivergedHistoryException stop = new DivergedHistoryException(differences);
+        LOG.error("{}", stop.getMessage());
+        outvoted.accept(stop);
+        seeksFork = true;
+        return stop;
+    }
+
+    /** Called once a second, also before this member serves. May take seconds. */
+    void checkLeader() {
+        try {
+            if (seeksFork) {
+                MemberInfo leader = otherLeader();
+                if (leader != null) {
+                    host.recordFork(group.shard(), leader);
+                    seeksFork = false;
+                }
+            } else if (!group.isHalted()) {
+                requireLeaderHasAll();
+            }
+        } catch (IOException e) {
+            LOG.debug("the ledger is compared with the leader's later", e);
+        }
+    }
+
+    /**
+     * Compares this member's ledger with that of each new leader. Raft promises that a leader has all that was committed.
+     * A majority that was set back to older copies breaks that promise, and Ratis then only fails to catch up.
+     */
+    void requireLeaderHasAll() throws IOException {
+        if (group.leader() == null) {
+            checkedTerm = -1;
+        }
+        long term = group.term();
+        LedgerPoint own = engine.get().head();
+        MemberInfo leader = term == checkedTerm || group.leads() ? null : otherLeader();
+        if (own == null || leader == null) {
+            return;
+        }
+        Channel channel = channels.to(leader.raftAddress());
+        // A leader that a majority confirms has applied all that was committed before the question.
+        long blocks = leader.blocks() >= own.blocks()
+                ? leader.blocks()
+                : MemberService.confirm(channel, ANSWER_MILLIS).blocks();
+        if (blocks < own.blocks()) {
+            if (leader.details().peerId().isEmpty()) {
+                return; // A release that does not say its id cannot confirm either.
+            }
+            throw stop(leader.nodeId() + " leads with " + blocks + " blocks, and this member has " + own.blocks()
+                    + ". The others may have been set back to older copies");
+        }
+        if (!Task.await(MemberService.state(channel, own.blocks(), ANSWER_MILLIS))
+                .lastHash()
+                .equals(own.lastHash())) {
+            requireMajority();
+        }
+        checkedTerm = term;
+    }
+
+    /** What the leader of this group says of itself; null if no other member leads it. */
+    private @Nullable MemberInfo otherLeader() {
+        RaftPeer known = group.leader();
+        RaftGroupId id = group.id();
+        for (RaftPeer peer : group.others()) {
+            MemberInfo info = known == null || known.equals(peer) ? peerDirectory.infoAt(peer.getAddress()) : null;
+            if (id != null && info != null && info.leads() && id.getUuid().equals(info.group())) {
+                return info;
+            }
+        }
+        return null;
     }
 
     private void reportIfDifferent(RaftPeer peer, CompletableFuture<Comparison> answer) {

@@ -4,6 +4,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.DurableFile;
 import io.blockdb.raft.log.FormerLog;
@@ -239,6 +240,14 @@ final class GroupJoiner {
         }
         waitingFor = group.leader() == null ? "waiting for a leader" : BEHIND;
         replica.catchUp();
+        if (shard == 0) {
+            host.generations.exchange(Set.of());
+        }
+        String pause = host.generations.pauseReason();
+        if (!pause.isEmpty()) {
+            throw new IOException(pause);
+        }
+        host.forks.clear(shard);
         Files.deleteIfExists(removed);
         formerLog = null;
         host.copiesOf(shard).deleteLogs();
@@ -286,14 +295,40 @@ final class GroupJoiner {
         for (String peer : config.peers()) {
             answers.add(peerDirectory.infoAt(peer));
         }
-        return BootstrapPlanner.decide(peerDirectory.self(), answers, config.peers(), peerIdLifecycle.onlyJoins());
+        BootstrapPlanner.Step step =
+                BootstrapPlanner.decide(peerDirectory.self(), answers, config.peers(), peerIdLifecycle.onlyJoins());
+        if (step instanceof BootstrapPlanner.Step.Replay || step instanceof BootstrapPlanner.Step.Form) {
+            requireFormerClusterStopped();
+        }
+        return step;
+    }
+
+    /** A refusal lasts. Otherwise this server would replace the cluster at its next outage. */
+    private void requireFormerClusterStopped() throws IOException {
+        List<String> founders = new ArrayList<>(config.peers());
+        founders.add(config.raftAddress());
+        try {
+            FormerCluster.requireStopped(channels, config.directory(), founders);
+        } catch (MemberRefusedException e) {
+            LOG.error("{}", e.getMessage());
+            stop(String.valueOf(e.getMessage()));
+            throw e;
+        }
+        host.generations.watch(FormerCluster.addresses(config.directory()).stream()
+                .filter(address -> !founders.contains(address))
+                .toList());
     }
 
     private void take(BootstrapPlanner.Step step) throws IOException {
         if (step instanceof BootstrapPlanner.Step.Wait wait) {
             waitingFor = wait.reason();
         } else if (step instanceof BootstrapPlanner.Step.Join join) {
-            join(join.member());
+            try {
+                join(join.member());
+            } catch (MemberRefusedException e) {
+                recordFork(join.member());
+                throw e;
+            }
         } else if (step instanceof BootstrapPlanner.Step.Replay replay) {
             waitingFor = "waiting for " + replay.node().nodeId() + " to apply its log of the former cluster";
             if (replay.node().nodeId().equals(config.nodeId())) {
@@ -308,6 +343,18 @@ final class GroupJoiner {
                 waitingFor = "waiting for " + form.node().nodeId() + " to form the cluster";
                 replica.assist();
             }
+        }
+    }
+
+    /** The cluster of a member has not taken this server's ledger. */
+    private void recordFork(MemberInfo member) throws IOException {
+        boolean forked = group.id() == null
+                && member.ledgerId().equals(String.valueOf(replica.ledger().ledgerId()));
+        MemberInfo leader = !forked || host.forks.has(shard) || member.leader().isEmpty()
+                ? null
+                : peerDirectory.infoAt(member.leader());
+        if (leader != null) {
+            host.recordFork(shard, leader);
         }
     }
 

@@ -13,6 +13,7 @@ import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.generations.ForkRecords;
 import io.blockdb.raft.placement.Holder;
 import io.blockdb.raft.placement.ReplicaStatus;
 import java.io.IOException;
@@ -180,7 +181,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private String problem(int shard, RaftMember member) {
         Throwable failure = member.failure() != null ? member.failure() : member.delay();
         if (failure != null) {
-            return String.valueOf(failure.getMessage());
+            return host.forks.explain(String.valueOf(failure.getMessage()));
         }
         return stopping || leaving.contains(shard) ? "the replica is being closed" : member.waitingFor();
     }
@@ -282,6 +283,10 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         requireRunning();
         if (shard == 0 || host.member(shard) == null) {
             return;
+        }
+        if (host.forks.has(shard)) {
+            throw new IOException(
+                    "shard " + shard + " has another history on " + host.config.nodeId() + ". " + ForkRecords.ADVICE);
         }
         host.remove(shard);
         FileUtils.deleteFully(host.directoryOf(shard));

@@ -9,6 +9,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.MemberService.BlockSink;
 import io.blockdb.raft.MemberService.SubmitOutcome;
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.generations.GenerationReport;
 import io.blockdb.raft.log.AppliedPoint;
 import java.io.IOException;
 import java.util.List;
@@ -78,7 +79,7 @@ final class MemberRequestHandler implements MemberService.Handler {
                 point == null ? -1 : point.index(),
                 point == null ? 0 : point.blocks(),
                 head == null ? 0 : head.entries(),
-                member.host().supersededBy(),
+                member.host().generations.supersededBy(),
                 member.joiner().formerEnd());
         List<String> upgraded = Stream.concat(
                         Stream.of(member.joiner().peerId()), member.gate().upgraded())
@@ -89,6 +90,11 @@ final class MemberRequestHandler implements MemberService.Handler {
     @Override
     public MemberInfo confirm() throws IOException {
         return membership.confirm();
+    }
+
+    @Override
+    public GenerationReport meet(GenerationReport other) {
+        return member.host().generations.meet(other);
     }
 
     @Override

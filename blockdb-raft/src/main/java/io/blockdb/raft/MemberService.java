@@ -3,6 +3,7 @@ package io.blockdb.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
@@ -11,6 +12,7 @@ import io.blockdb.raft.calls.PipelinedStream;
 import io.blockdb.raft.calls.PrefetchedResponses;
 import io.blockdb.raft.calls.Rpc;
 import io.blockdb.raft.calls.ShardHeader;
+import io.blockdb.raft.generations.GenerationReport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -69,6 +71,7 @@ final class MemberService {
     private static final MethodDescriptor<byte[], byte[]> CONFIRM = Rpc.method(Rpc.MEMBER, "Confirm", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> LOG_END = Rpc.method(Rpc.MEMBER, "LogEnd", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> KEYS = Rpc.method(Rpc.MEMBER, "Keys", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> MEET = Rpc.method(Rpc.MEMBER, "Meet", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> ASK = Rpc.method(Rpc.MEMBER, "Ask", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> BLOCKS =
             Rpc.method(Rpc.MEMBER, "Blocks", MethodType.SERVER_STREAMING);
@@ -83,6 +86,9 @@ final class MemberService {
 
         /** As {@link #info}, from a leader that a majority has just confirmed, and whose list of members is committed. */
         MemberInfo confirm() throws IOException;
+
+        /** As {@link GenerationMonitor#meet}. */
+        GenerationReport meet(GenerationReport other);
 
         /** As {@link MemberKeys#held}. */
         List<String> keys() throws IOException;
@@ -193,6 +199,12 @@ final class MemberService {
                     return NOTHING;
                 }))
                 .addMethod(CHECKPOINT, unary(workers, request -> handler.checkpoint(number(request))))
+                .addMethod(
+                        MEET,
+                        unary(
+                                workers,
+                                request -> handler.meet(GenerationReport.decode("a member", request))
+                                        .encode()))
                 .addMethod(COSIGN, unary(workers, handler::cosign))
                 .addMethod(ERASED, unary(workers, handler::erased))
                 .addMethod(
@@ -287,6 +299,17 @@ final class MemberService {
             }
             return info;
         }
+    }
+
+    /** An older release does not answer. */
+    static CompletableFuture<GenerationReport> meet(Channel server, GenerationReport own, long timeoutMillis) {
+        return start(server, MEET, own.encode(), timeoutMillis).thenApply(answer -> {
+            try {
+                return GenerationReport.decode(server.authority(), answer);
+            } catch (CorruptionException e) {
+                throw new CompletionException(e);
+            }
+        });
     }
 
     static List<String> keys(Channel member, long timeoutMillis) throws IOException {

@@ -2,7 +2,11 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.db.MemberFiles.Recovery;
 import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.generations.ForkRecords;
+import io.blockdb.raft.generations.GenerationFile;
+import io.blockdb.raft.generations.PeerFile;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.DurableFile;
 import io.blockdb.raft.log.GroupIds;
@@ -28,9 +32,9 @@ import org.slf4j.LoggerFactory;
  * logs. It gets a new one if it has lost them, if its address has changed, and after {@code cluster recover}.
  *
  * <pre>
- *   RECOVER      written by 'cluster recover': one word, which says what the next start does ({@link Recovery})
+ *   RECOVER      written by the command line: one word, which says what the next start does ({@link Recovery})
  *   RECOVERING   the same, once the logs are set aside; deleted when the server serves again
- *   SUPERSEDED   the server has met a newer {@code Generation}, and does not start
+ *   SUPERSEDED   the server has lost to another {@code Generation}, and does not start
  * </pre>
  *
  * <p>Threading: any thread.
@@ -56,16 +60,6 @@ final class PeerIdLifecycle {
     private final boolean wasMember;
     private volatile @Nullable Recovery recovery;
 
-    /** What the operator has asked for. */
-    enum Recovery {
-        /** The survivors form a new cluster. */
-        TOGETHER,
-        /** This server forms a new cluster without any other. */
-        ALONE,
-        /** This server joins its cluster again. */
-        REJOIN
-    }
-
     /**
      * The database of shard 0 must be open, because its lock protects these files.
      *
@@ -80,12 +74,13 @@ final class PeerIdLifecycle {
         this.superseded = raft.resolve("SUPERSEDED");
         beginRecovery();
         if (Files.exists(superseded)) {
-            throw new IOException(supersededReason());
+            throw new IOException("another cluster goes on with this ledger, so the member in " + config.directory()
+                    + " has stopped. " + ForkRecords.ADVICE);
         }
         this.recovery = Files.exists(recovering) ? recovery(recovering) : null;
         PeerFile known = PeerFile.read(config.directory());
         this.wasMember = known != null;
-        this.peer = known == null ? PeerFile.generate(config) : keepOrRenew(known);
+        this.peer = known == null ? PeerFile.generate(config.nodeId(), config.raftAddress()) : keepOrRenew(known);
     }
 
     /** This server in Raft. */
@@ -120,7 +115,7 @@ final class PeerIdLifecycle {
             LogCopies.setAside(raft, groups);
             LOG.info("this member has moved from {} to {}, and joins again", known.raftAddress(), config.raftAddress());
         }
-        PeerFile renewed = PeerFile.generate(config);
+        PeerFile renewed = PeerFile.generate(config.nodeId(), config.raftAddress());
         renewed.write(config.directory());
         return renewed;
     }
@@ -196,6 +191,16 @@ final class PeerIdLifecycle {
         if (!Files.exists(asked)) {
             return;
         }
+        GenerationFile chosen =
+                recovery(asked) == Recovery.CHOSEN ? GenerationFile.read(raft).chosen() : null;
+        if (chosen != null) {
+            Files.delete(asked); // First, because the same request would mean a recovery afterwards.
+            chosen.write(raft);
+            return;
+        }
+        if (recovery(asked) == Recovery.REJOIN) {
+            LogCopies.giveUpFormer(raft);
+        }
         if (!LogFiles.all(groups).isEmpty()) {
             if (recovery(asked) == Recovery.REJOIN) {
                 LogCopies.setAside(raft, groups);
@@ -214,8 +219,9 @@ final class PeerIdLifecycle {
             }
         }
         if (!isReadable(PeerFile.path(config.directory()))) {
-            PeerFile.generate(config).write(config.directory());
+            PeerFile.generate(config.nodeId(), config.raftAddress()).write(config.directory());
         }
+        Files.deleteIfExists(raft.resolve(GenerationFile.NAME));
         Files.deleteIfExists(superseded);
         DurableFile.replace(recovering, Files.readAllBytes(asked));
         Files.delete(asked);
@@ -232,7 +238,7 @@ final class PeerIdLifecycle {
 
     /** Whether this server may form a cluster without any peer. A member's directory would begin a second history. */
     boolean mayFormAlone() {
-        return !wasMember || recovery == Recovery.ALONE;
+        return !wasMember || recovery == Recovery.ALONE || recovery == Recovery.CHOSEN;
     }
 
     /** Called when this server serves. */
@@ -241,16 +247,8 @@ final class PeerIdLifecycle {
         Files.deleteIfExists(recovering);
     }
 
-    /** Records that a newer generation has this ledger. Returns what the operator must know. */
-    String supersede() throws IOException {
+    /** Records that another generation goes on with this ledger. */
+    void supersede() throws IOException {
         DurableFile.replace(superseded, new byte[0]);
-        return supersededReason();
-    }
-
-    private String supersededReason() {
-        return "a newer cluster was formed with this ledger, so this member of the former one has stopped. Keep "
-                + config.directory() + ", because it may hold writes that the new cluster lacks. To join the new"
-                + " cluster, start this server with an empty data directory and --join. To give up the new cluster"
-                + " instead, stop it and see 'blockdb-cli cluster recover --help'";
     }
 }

@@ -2,6 +2,7 @@ package io.blockdb.raft;
 
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.Engine;
 import io.blockdb.raft.calls.EventLoops;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberCredentials;
@@ -10,23 +11,23 @@ import io.blockdb.raft.calls.RaftAdmission;
 import io.blockdb.raft.calls.RaftPort;
 import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.calls.ShardHeader;
+import io.blockdb.raft.generations.ForkRecords;
 import io.blockdb.raft.health.AgreedClock;
 import io.blockdb.raft.health.MemberCondition;
 import io.blockdb.raft.health.SyncProbe;
-import io.blockdb.raft.log.Generation;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.LogCopies;
 import io.blockdb.raft.log.LogFiles;
 import io.blockdb.raft.log.OpenLogFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
@@ -41,8 +42,6 @@ import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * What all replicas of one server share: the Raft port, the server of Ratis, the id in Raft, and the connections to the
@@ -51,13 +50,14 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: one thread until {@link #start} has returned, then any.
  */
 final class RaftHost implements RaftAdmission {
-    private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
 
     final MemberConfig config;
     final ShardSettings settings;
     final MemberChannels channels;
     final PeerVersions releases;
     final SyncProbe probe;
+    final GenerationMonitor generations = new GenerationMonitor(this);
+    final ForkRecords forks;
     final MemberThreads.SharedPools threads;
     final CommitPushRpc.AwaitedCommitsByShard demands = new CommitPushRpc.AwaitedCommitsByShard();
 
@@ -70,7 +70,7 @@ final class RaftHost implements RaftAdmission {
     private final Map<Integer, RaftMember> members = new ConcurrentHashMap<>();
     private final Map<Integer, ServerServiceDefinition> services = new ConcurrentHashMap<>();
     private volatile @Nullable PeerIdLifecycle peerIdLifecycle;
-    private final AtomicLong supersededBy = new AtomicLong(-1);
+
     private volatile @Nullable RaftServer server;
     private volatile boolean closing;
     private volatile Supplier<String> faultOfProgram = () -> "";
@@ -81,6 +81,7 @@ final class RaftHost implements RaftAdmission {
         ExitUtils.disableSystemExit();
         this.config = config;
         this.settings = settings;
+        this.forks = new ForkRecords(config.directory(), settings.shards());
         this.threads = new MemberThreads.SharedPools(settings.shards());
         MemberCredentials credentials = config.credentials();
         this.tls = credentials == null ? null : MemberTls.of(credentials);
@@ -171,33 +172,21 @@ final class RaftHost implements RaftAdmission {
                 running == null ? "" : running.getId().toString());
     }
 
-    /** The newer generation that this server has met; -1 for none. */
-    long supersededBy() {
-        return supersededBy.get();
-    }
-
-    /** Notes the release of a server. Stops all replicas for good if it knows of a newer generation of this cluster. */
+    /** Notes the release and the generation of a server. */
     void recordPeer(MemberInfo server) {
         releases.recordPeer(server);
-        RaftMember first = members.get(0);
-        RaftGroupId own = first == null ? null : first.group().id();
-        long newest = Math.max(Generation.of(server.group()), server.details().supersededBy());
-        if (own == null
-                || !server.ledgerId().equals(identity(0).ledger())
-                || newest <= Generation.of(own.getUuid())
-                || !supersededBy.compareAndSet(-1, newest)) {
-            return;
-        }
-        IOException reason;
-        try {
-            reason = new IOException(incarnation().supersede());
-        } catch (IOException e) {
-            reason = new IOException("a newer cluster was formed with this ledger, so this member has stopped", e);
-        }
-        LOG.error("{}", reason.getMessage());
-        for (RaftMember member : members.values()) {
-            member.halt(reason);
-        }
+        generations.recordPeer(server);
+    }
+
+    /** Finds and records where the replica of a shard leaves the history of another server's. */
+    void recordFork(int shard, MemberInfo other) throws IOException {
+        Engine own = Objects.requireNonNull(members.get(shard)).openDatabase().engine();
+        forks.record(shard, BlockTransfer.findFork(other, new MemberChannels(channels, shard), own));
+    }
+
+    /** All replicas. */
+    Collection<RaftMember> members() {
+        return members.values();
     }
 
     /** Whether all members of the cluster are upgraded, as {@link RulesVersionGate#isOpen}. */
@@ -254,6 +243,7 @@ final class RaftHost implements RaftAdmission {
 
     /** Opens the port, and starts all replicas. */
     void start(List<ServerServiceDefinition> moreServices) throws IOException {
+        generations.load();
         Parameters parameters = demands.asParameters(channels);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
@@ -304,6 +294,7 @@ final class RaftHost implements RaftAdmission {
     void close() throws IOException {
         members.values().forEach(RaftMember::stopServing);
         closing = true;
+        generations.duty.cancel();
         try {
             RaftServer running = server;
             if (running != null) {
@@ -315,6 +306,7 @@ final class RaftHost implements RaftAdmission {
             loops.close();
             members.values().forEach(RaftMember::stopThreads);
             threads.stop();
+            generations.close();
             closeDatabases(members.values().iterator());
         }
     }

@@ -95,7 +95,7 @@ public final class RaftMember implements AutoCloseable {
                 new PeerDirectory(group, channels, workers, config.clock().own(), this::info, host::recordPeer);
         this.signer = new QuorumSigner(group, channels, peerDirectory);
         this.divergenceDetector = new DivergenceDetector(
-                group, channels, peerDirectory, workers, this::engine, this::applied, this::onDiverged);
+                host, group, channels, peerDirectory, workers, this::engine, this::applied, this::halt);
         this.gate = new RulesVersionGate(
                 group,
                 awaitedCommits,
@@ -209,7 +209,8 @@ public final class RaftMember implements AutoCloseable {
 
     /** How the duties of this replica are doing, besides those of its database. */
     public List<DutyStatus> duties() {
-        return List.of(purge.duty().status());
+        DutyStatus purging = purge.duty().status();
+        return group.shard() == 0 ? List.of(purging, host.generations.duty.status()) : List.of(purging);
     }
 
     private BlockDb open() throws IOException {
@@ -256,6 +257,10 @@ public final class RaftMember implements AutoCloseable {
         threads.everyInWorker(UPKEEP_MILLIS, this::stepDownIfUnhealthy);
         threads.everyInWorker(UPKEEP_MILLIS, forwarder::tick);
         threads.everyInWorker(UPKEEP_MILLIS, gate::tick);
+        threads.everyInWorker(UPKEEP_MILLIS, divergenceDetector::checkLeader);
+        if (group.shard() == 0) {
+            threads.everyInWorker(UPKEEP_MILLIS, host.generations.duty::attempt);
+        }
         threads.everyInWorker(UPKEEP_MILLIS, () -> faultMonitor.repair(joiner.isReady()));
     }
 
@@ -312,6 +317,7 @@ public final class RaftMember implements AutoCloseable {
             } catch (ExecutionException e) {
                 throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
             }
+            divergenceDetector.requireLeaderHasAll();
             divergenceDetector.requireMajority();
         }
 
@@ -360,11 +366,6 @@ public final class RaftMember implements AutoCloseable {
         }
     }
 
-    private void onDiverged(DivergedHistoryException difference) {
-        LOG.error("{}", difference.getMessage());
-        halt(difference);
-    }
-
     /** Stops serving and voting until the process ends, and keeps what is on disk. */
     void halt(IOException reason) {
         joiner.stop(String.valueOf(reason.getMessage()));
@@ -379,6 +380,7 @@ public final class RaftMember implements AutoCloseable {
     /** Proposes, because this member leads. */
     SubmitOutcome submit(byte[] proposal) {
         if (disk.hangs()
+                || !host.generations.pauseReason().isEmpty()
                 || (ProposalHeader.hasBatches(proposal)
                         && !config.clock().refusal().isEmpty())) {
             return SubmitOutcome.NOT_APPENDED;
@@ -432,19 +434,22 @@ public final class RaftMember implements AutoCloseable {
 
     /** What this member waits for before it serves; empty once it does. */
     public String waitingFor() {
-        if (!joiner.isReady()) {
-            return joiner.waitingFor() + peerDirectory.refusals();
+        String reason = host.generations.pauseReason();
+        if (reason.isEmpty() && !joiner.isReady()) {
+            reason = joiner.waitingFor() + peerDirectory.refusals();
+        } else if (reason.isEmpty()) {
+            reason = config.clock().isSet()
+                    ? divergenceDetector.pauseReason()
+                    : config.clock().refusal();
         }
-        return config.clock().isSet()
-                ? divergenceDetector.pauseReason()
-                : config.clock().refusal();
+        return host.forks.explain(reason);
     }
 
     /** Why this member does not serve, cannot apply writes or is not up to date; empty if it is well. */
     public String problem() {
         Throwable cause = failure() != null ? failure() : delay();
         if (cause != null) {
-            return String.valueOf(cause.getMessage());
+            return host.forks.explain(String.valueOf(cause.getMessage()));
         }
         String reason = waitingFor();
         reason = reason.isEmpty() ? writeRefusal() : reason;
@@ -511,6 +516,11 @@ public final class RaftMember implements AutoCloseable {
     /** Whether this member leads the cluster and takes proposals. */
     public boolean isLeader() {
         return group.leads();
+    }
+
+    /** The generation of the cluster; 0 until this server belongs to one. */
+    public long generation() {
+        return host.generations.generation();
     }
 
     /** Name of the leader, or an empty text if this member knows none. */

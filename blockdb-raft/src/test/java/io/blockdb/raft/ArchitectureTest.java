@@ -29,8 +29,10 @@ class ArchitectureTest {
             Set.of(),
             "raft.placement",
             Set.of("ratis", "raft.calls"),
+            "raft.generations",
+            Set.of("ratis", "raft.calls", "raft.log"),
             "raft",
-            Set.of("ratis", "raft.calls", "raft.health", "raft.log", "raft.placement"),
+            Set.of("ratis", "raft.calls", "raft.generations", "raft.health", "raft.log", "raft.placement"),
             "shards",
             Set.of("raft", "raft.calls", "raft.placement"));
 

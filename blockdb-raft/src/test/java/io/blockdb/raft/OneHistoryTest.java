@@ -8,12 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.MemberFiles;
 import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.format.MemberList;
+import io.blockdb.raft.generations.DivergedHistoryException;
+import io.blockdb.raft.generations.PeerFile;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -92,6 +97,103 @@ class OneHistoryTest {
         RaftMember alone = members.start(members.config("c", List.of(), false));
 
         Members.await("c waits", () -> alone.waitingFor().contains("start it with --peers or --join"));
+    }
+
+    private void awaitProblem(String name, String text) {
+        Members.await(
+                name + " says: " + text, () -> members.member(name).problem().contains(text));
+    }
+
+    private void rejoin(String name) throws IOException {
+        members.stop(name);
+        MemberFiles.giveUpHistory(members.directory(name));
+        members.start(name);
+    }
+
+    /** Has "c" form a generation of its own at another address, without a way to ask the others, and write there. */
+    private void splitOff() throws IOException {
+        members.stop("c");
+        Files.deleteIfExists(members.directory("c").resolve(MemberList.FILE_NAME));
+        MemberFiles.request(members.directory("c"), MemberFiles.Recovery.ALONE);
+        members.drawPort("c");
+        members.start(members.config("c", List.of(), false));
+        members.database("c").put(bytes("only on c"), VALUE);
+    }
+
+    private void introduce() {
+        members.member("c").host().generations.exchange(Set.of(members.address("a")));
+        members.member("c").host().generations.watch(List.of(members.address("a")));
+    }
+
+    @Test
+    void aRecoveredFollowerNeitherReplacesNorStopsAWorkingMajority() throws IOException {
+        Members.await(
+                "c lists all",
+                () -> FormerCluster.addresses(members.directory("c")).size() == 3);
+        members.stop("c");
+        MemberFiles.request(members.directory("c"), MemberFiles.Recovery.ALONE);
+        members.start(members.config("c", List.of(), false));
+        awaitProblem("c", "still works");
+        members.database("a").put(bytes("refused"), VALUE);
+        assertThrows(IOException.class, () -> FormerCluster.leave(members.directory("c"), null));
+
+        splitOff();
+        introduce();
+        awaitProblem("c", "holds 1 entry that the other history lacks");
+        members.database("a").put(bytes("after"), VALUE);
+        rejoin("c");
+        assertNull(members.database("c").get(bytes("only on c")));
+        members.assertIdentical();
+    }
+
+    @Test
+    void twoGenerationsThatHaveBothServedWaitForTheChoice() throws IOException {
+        members.close();
+        splitOff();
+        members.start(members.config("a", List.of(), false));
+        members.start(members.config("b", List.of(), false));
+        members.database("a").put(bytes("only on a and b"), VALUE);
+        introduce();
+        for (String name : members.ports.keySet()) {
+            awaitProblem(name, "until you choose. This server holds");
+            assertThrows(IllegalStateException.class, members.member(name)::database);
+        }
+
+        members.stop("b");
+        MemberFiles.request(members.directory("b"), MemberFiles.Recovery.CHOSEN);
+        members.start("b");
+        members.database("a").put(bytes("after"), VALUE);
+        awaitProblem("c", "The operator has chosen that one");
+    }
+
+    @Test
+    void theOnlyCopyOfWhatAMajorityHasForgottenSaysSoAndCanBeChosen() throws IOException {
+        List<String> majority = List.of("a", "b");
+        members.close();
+        for (String name : majority) {
+            Directories.copy(members.directory(name), members.directory(name + ".copy"));
+        }
+        members.startAll();
+        members.database("c").put(bytes("forgotten"), VALUE);
+        members.close();
+        for (String name : majority) {
+            members.wipe(name);
+            Files.move(members.directory(name + ".copy"), members.directory(name));
+            members.start(name);
+        }
+        majority.forEach(members::database);
+        assertStopsBeforeItServes(members.start("c"));
+        awaitProblem("c", "that the other history lacks");
+
+        members.close();
+        assertTrue(members.start("c").problem().contains("that the other history lacks"));
+        members.stop("c");
+        MemberFiles.request(members.directory("c"), MemberFiles.Recovery.CHOSEN);
+        members.start("c");
+        for (String name : majority) {
+            rejoin(name);
+        }
+        assertArrayEquals(VALUE, members.database("a").get(bytes("forgotten")));
     }
 
     /** The cluster writes three blocks meanwhile, or none. */

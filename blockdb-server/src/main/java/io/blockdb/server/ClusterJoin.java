@@ -3,6 +3,7 @@ package io.blockdb.server;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerEntries;
+import io.blockdb.db.MemberFiles;
 import io.blockdb.io.FileSystem;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.FileErrorText;
@@ -84,6 +85,9 @@ final class ClusterJoin {
     }
 
     private void join(String address, CompletableFuture<?> answer) throws IOException {
+        if (MemberFiles.isDetached(config.get(DatabaseSettings.DATA_DIR))) {
+            throw new IOException("this server has a detached copy, which joins no cluster");
+        }
         if (server.isClustered()) {
             requireMemberWith(address);
             return;

@@ -1,5 +1,6 @@
 package io.blockdb.server;
 
+import io.blockdb.db.MemberFiles;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.WritableFile;
@@ -50,8 +51,14 @@ final class JoinFiles {
         this.joined = raft.resolve("JOINED");
     }
 
-    /** Adds the cluster that this directory belongs to, unless the settings name one themselves. */
+    /** Adds the cluster that this directory belongs to, unless the settings name one themselves. A detached copy has none. */
     ServerConfig applyTo(ServerConfig config) throws IOException {
+        if (MemberFiles.isHalfMoved(root)) {
+            throw new IOException("'cluster choose --other' was interrupted in " + root + "; run it again");
+        }
+        if (MemberFiles.isDetached(root)) {
+            return MemberDirectory.applyTo(config.detached());
+        }
         Path file = Files.exists(joining) ? joining : joined;
         if (config.clustered() || !Files.exists(file)) {
             return MemberDirectory.applyTo(config);

@@ -1,6 +1,7 @@
 package io.blockdb.server;
 
 import io.blockdb.db.Clocks;
+import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
 import io.blockdb.io.Environment;
@@ -88,6 +89,10 @@ record ServerInstance(
             throws IOException {
         Warnings warnings = new Warnings();
         NetworkExposure.of(config).warnings().forEach(warnings::raise);
+
+        if (MemberFiles.isDetached(config.get(DatabaseSettings.DATA_DIR))) {
+            warnings.raise("detached", "this is a detached copy: it contacts no member, bucket, anchor or signer");
+        }
         FileDescriptorBudget handles = FileDescriptorBudget.of(config);
         String tooFew = handles.warning(config);
         if (tooFew != null) {
@@ -182,6 +187,9 @@ record ServerInstance(
             throw new IOException(
                     config.get(DatabaseSettings.DATA_DIR)
                             + " belongs to a cluster with shards: set shards in [cluster] as it was when the cluster was created");
+        }
+        if (MemberFiles.namesMembers(config.get(DatabaseSettings.DATA_DIR))) {
+            MemberNode.leaveFormerCluster(config);
         }
         return EmbeddedNode.start(
                 config.get(DatabaseSettings.DATA_DIR),

@@ -49,7 +49,7 @@ public final class ShardBackups implements BackupSource, BackupShard {
     public BackupReport write(Path directory, List<BackupSource> sources, Cuts cuts) throws IOException {
         CutBackup backup = new CutBackup(Backup.outside(root, directory), options, sources);
         BackupReport report = backup.run(cuts);
-        backup.addStamps(root, report);
+        backup.addMemberFiles(root, report);
         return report;
     }
 

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -101,6 +102,11 @@ public final class DiskFileSystem implements FileSystem {
     public boolean isDirectory(Path path) throws IOException {
         BasicFileAttributes attributes = attributes(path);
         return attributes != null && attributes.isDirectory();
+    }
+
+    /** Moves a file or directory to any directory of its disk. Fails if the target exists. */
+    public void move(Path from, Path to) throws IOException {
+        Files.move(from, to);
     }
 
     /** Unlike {@link Files#exists}, this throws if the path cannot be accessed, instead of treating it as absent. */

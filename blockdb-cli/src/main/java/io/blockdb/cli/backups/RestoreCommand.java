@@ -11,6 +11,7 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.db.BucketReport;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.CopyProgress;
+import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Restore;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.text.CountFormat;
@@ -79,6 +80,11 @@ public final class RestoreCommand extends BaseCommand {
             description = "Restore a continuous backup only up to this block or time. With shards, give a time.")
     private @Nullable AtOption at;
 
+    @Option(
+            names = "--detached",
+            description = "Make a copy for a trial. Its server contacts no member, bucket, anchor or signer.")
+    private boolean detached;
+
     @Mixin
     private BackupKeys keys;
 
@@ -110,6 +116,9 @@ public final class RestoreCommand extends BaseCommand {
             print(reports, directory, format, null);
         } else {
             print(List.of(restoreOne(place.directory(), directory)), directory, format, null);
+        }
+        if (detached) {
+            MemberFiles.detach(directory);
         }
         return ExitCode.DONE;
     }

@@ -16,9 +16,11 @@ import picocli.CommandLine.Command;
             ClusterRemoveCommand.class,
             ClusterBalanceCommand.class,
             ClusterRecoverCommand.class,
+            ClusterCompareCommand.class,
+            ClusterChooseCommand.class,
             ClusterDemoCommand.class
         },
-        synopsisSubcommandLabel = "status|health|add|remove|balance|recover|demo",
+        synopsisSubcommandLabel = "COMMAND",
         footer = {
             "",
             "Examples:",
@@ -29,6 +31,7 @@ public final class ClusterCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         throw new UsageException(
-                "cluster needs one of status, health, add, remove, balance, recover, demo; see 'blockdb-cli cluster --help'");
+                "cluster needs one of status, health, add, remove, balance, recover, compare, choose, demo;"
+                        + " see 'blockdb-cli cluster --help'");
     }
 }

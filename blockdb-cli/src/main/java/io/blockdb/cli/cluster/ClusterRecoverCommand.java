@@ -1,16 +1,15 @@
 package io.blockdb.cli.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.Confirmation;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.proofs.ShardDirectories;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.MemberFiles;
+import io.blockdb.db.MemberFiles.Recovery;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Options;
-import io.blockdb.io.PartFile;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -36,8 +35,8 @@ import picocli.CommandLine.Option;
             "Use it if a majority of the members is lost for good, or to move all members to",
             "other addresses. Stop all members that are left, and run it on each one's data",
             "directory. Then start them with the new --peers, beside any empty servers. They",
-            "continue with the best copy of each ledger. A member of the former cluster stops",
-            "when it meets them.",
+            "continue with the best copy of each ledger. They refuse while the former cluster",
+            "still has a leader.",
             "",
             "Exit code 1: the question was answered with no.",
             "",
@@ -47,6 +46,12 @@ import picocli.CommandLine.Option;
             "  blockdb-cli -d node3_data cluster recover --rejoin"
         })
 final class ClusterRecoverCommand extends BaseCommand {
+    /** Locks a database, and neither creates nor signs it. */
+    static final Options UNCHANGED = Options.defaults()
+            .withCreateIfMissing(false)
+            .withCheckpointIntervalMillis(0)
+            .withCheckpointAtClose(false);
+
     @Option(names = "--alone", description = "This is the only server left. It may then start without --peers.")
     private boolean alone;
 
@@ -74,13 +79,10 @@ final class ClusterRecoverCommand extends BaseCommand {
                     directory + " is not the data directory of a member of a cluster, so there is nothing"
                             + " to recover. Start it with --peers to form a cluster");
         }
-        Options options = Options.defaults()
-                .withCreateIfMissing(false)
-                .withCheckpointIntervalMillis(0)
-                .withCheckpointAtClose(false);
+
         // Holds the lock, so no server runs here meanwhile.
-        try (BlockDb first = BlockDb.open(directory, options)) {
-            List<Integer> missing = show(directory, first, options);
+        try (BlockDb first = BlockDb.open(directory, UNCHANGED)) {
+            List<Integer> missing = show(directory, first);
             if (alone && !missing.isEmpty()) {
                 throw new UsageException(
                         "this server lacks shards, so it cannot go on alone. Leave out --alone, and start"
@@ -95,19 +97,19 @@ final class ClusterRecoverCommand extends BaseCommand {
                 messages().line("Nothing was changed");
                 return ExitCode.NO;
             }
-            mark(directory.resolve("raft"));
+            MemberFiles.request(directory, rejoin ? Recovery.REJOIN : alone ? Recovery.ALONE : Recovery.TOGETHER);
         }
         out().line(next());
         return ExitCode.DONE;
     }
 
     /** Prints where each ledger ends. Returns the shards that are not here. */
-    private List<Integer> show(Path directory, BlockDb first, Options options) throws IOException {
+    private List<Integer> show(Path directory, BlockDb first) throws IOException {
         ShardLayout layout = first.shard().layout();
         out().line(Text.printable(directory.toString()) + " holds:");
         out().line("  " + (layout == null ? "the ledger" : "shard 0") + end(first));
         List<Integer> missing = new ArrayList<>();
-        ShardDirectories shards = new ShardDirectories(directory, options);
+        ShardDirectories shards = new ShardDirectories(directory, UNCHANGED);
         for (int shard = 1; layout != null && shard < layout.count(); shard++) {
             try (BlockDb ledger = shards.open(shard)) {
                 out().line("  shard " + shard + end(ledger));
@@ -147,10 +149,5 @@ final class ClusterRecoverCommand extends BaseCommand {
         return alone
                 ? "Start this server. It forms a new cluster, which others can join with --join"
                 : "Do the same on the other servers that are left. Then start all with the new --peers";
-    }
-
-    private void mark(Path raft) throws IOException {
-        String word = rejoin ? "rejoin" : alone ? "alone" : "together";
-        PartFile.writeDurably(raft.resolve("RECOVER"), (word + "\n").getBytes(UTF_8));
     }
 }

@@ -30,7 +30,7 @@ public final class ShardDirectories {
     }
 
     /** The shards that are here, in their order. */
-    List<Integer> held() {
+    public List<Integer> held() {
         return IntStream.range(0, ShardLayout.SHARDS_MAX)
                 .filter(shard -> Files.isDirectory(directory(shard)))
                 .boxed()

@@ -102,6 +102,14 @@ public final class MemberChannels implements AutoCloseable {
         return to(address, "");
     }
 
+    /** The way to whichever server has an address and this ledger, also in another generation of the cluster. */
+    public Channel toAnyCluster(String address) {
+        RecipientId own = identities.apply(shard);
+        Metadata headers = new RecipientId("", own.ledger(), own.member()).headersFor("");
+        ShardHeader.name(headers, shard);
+        return to(address, headers);
+    }
+
     /** @param peerId the member's id in Raft; empty if it is not known */
     public Channel to(String address, String peerId) {
         Metadata headers = identities.apply(shard).headersFor(peerId);

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Orders the clusters that were formed with one ledger. Each time that servers form a cluster, such as after
- * {@code cluster recover}, they begin a new generation. Members of an earlier one stop when they meet it, because
- * otherwise the ledger would get two histories.
+ * {@code cluster recover}, they begin a new generation. When two meet, at most one goes on, because
+ * otherwise the ledger would get two histories ({@code GenerationArbiter}).
  *
  * <p>The id of the Raft group of shard 0 is a UUID of version 7 (RFC 9562, 5.7). Its first 48 bits are the generation:
  * the time of forming in milliseconds, or more if an earlier generation had a faster clock. Older releases drew random

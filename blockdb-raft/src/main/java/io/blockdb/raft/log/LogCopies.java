@@ -48,11 +48,16 @@ public final class LogCopies {
 
     /** As {@link #setAside}, to where {@link #former} finds them. */
     public static void setAsideAsFormer(Path raft, Path groups) throws IOException {
-        Path former = Files.createDirectories(raft.resolve(FORMER)).resolve(GROUPS);
+        giveUpFormer(raft);
+        Files.move(groups, Files.createDirectories(raft.resolve(FORMER)).resolve(GROUPS));
+    }
+
+    /** Sets the logs of an earlier recovery aside, so that {@link #former} does not find them. */
+    public static void giveUpFormer(Path raft) throws IOException {
+        Path former = raft.resolve(FORMER).resolve(GROUPS);
         if (Files.exists(former)) {
             setAside(raft, former);
         }
-        Files.move(groups, former);
     }
 
     /** The log of this shard from before a recovery, if there is one. */

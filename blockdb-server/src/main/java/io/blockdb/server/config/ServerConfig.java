@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +39,7 @@ public final class ServerConfig implements SettingValues {
     private ServerConfig(ServerConfig before, Map<Setting<?>, Object> changes, boolean member) {
         values.putAll(before.values);
         values.putAll(changes);
-        this.backupBucket = before.backupBucket;
+        this.backupBucket = get(BackupSettings.URL).isEmpty() ? null : before.backupBucket;
         this.member = member;
     }
 
@@ -126,6 +127,31 @@ public final class ServerConfig implements SettingValues {
 
     private boolean isOwn(Peer peer) {
         return peer.id().equals(get(ClusterSettings.NODE_ID));
+    }
+
+    /**
+     * The same settings for a detached copy. They name nothing that the original uses: no member, bucket, anchor or key.
+     * With shards the copy has a port for members, so it gets a secret that nobody knows.
+     */
+    public ServerConfig detached() {
+        ServerConfig defaults = defaults();
+        Map<Setting<?>, Object> changes = new HashMap<>();
+        List<Setting<?>> ofOriginal = List.of(
+                ClusterSettings.JOIN,
+                ClusterSettings.CERTIFICATE,
+                DatabaseSettings.ANCHOR_PATH,
+                DatabaseSettings.SIGNING_KEY);
+        for (Setting<?> setting : Settings.ALL) {
+            if (setting.outbound() || ofOriginal.contains(setting)) {
+                changes.put(setting, defaults.get(setting));
+            }
+        }
+        int port = get(ServerSettings.PORT);
+        changes.put(
+                ClusterSettings.PEERS,
+                List.of(new Peer(get(ClusterSettings.NODE_ID), "127.0.0.1", port, Peer.raftPort(port))));
+        changes.put(ClusterSettings.SECRET, Optional.of(UUID.randomUUID().toString()));
+        return new ServerConfig(this, changes, false);
     }
 
     /** The same settings with {@code cluster.join} set to the address of a member. */

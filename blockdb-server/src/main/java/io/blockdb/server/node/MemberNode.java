@@ -1,6 +1,7 @@
 package io.blockdb.server.node;
 
 import io.blockdb.db.Options;
+import io.blockdb.raft.FormerCluster;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberStatus;
 import io.blockdb.raft.RaftMember;
@@ -55,9 +56,12 @@ public final class MemberNode extends ReplicaNode {
                         config.get(DatabaseSettings.DISK_WATERMARK)),
                 options.environment().clock());
         this.shards = config.get(ClusterSettings.SHARDS) > 1 ? new NodeShards(this) : null;
-        this.certificate =
-                config.get(ClusterSettings.CERTIFICATE).isPresent() ? new MemberCertificateLoader(config) : null;
+        this.certificate = certificateOf(config);
         this.options = options.withOpeningCancelled(() -> stopped);
+    }
+
+    private static @Nullable MemberCertificateLoader certificateOf(ServerConfig config) {
+        return config.get(ClusterSettings.CERTIFICATE).isPresent() ? new MemberCertificateLoader(config) : null;
     }
 
     /** Starts a member and returns at once. {@link #status} says what it waits for, {@link #awaitOpen} how that ended. */
@@ -66,6 +70,12 @@ public final class MemberNode extends ReplicaNode {
         node.starting.setDaemon(true);
         node.starting.start();
         return node;
+    }
+
+    /** As {@link FormerCluster#leave}. */
+    public static void leaveFormerCluster(ServerConfig config) throws IOException {
+        FormerCluster.leave(
+                config.get(DatabaseSettings.DATA_DIR), MemberSettings.credentials(config, certificateOf(config)));
     }
 
     private void enter() {
@@ -146,6 +156,12 @@ public final class MemberNode extends ReplicaNode {
     @Override
     public CompletableFuture<?> opened() {
         return entered.copy();
+    }
+
+    @Override
+    public long generation() {
+        RaftMember held = member;
+        return held == null ? 0 : held.generation();
     }
 
     @Override

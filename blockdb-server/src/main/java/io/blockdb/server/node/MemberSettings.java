@@ -4,6 +4,7 @@ import io.blockdb.db.Options;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberTimeouts;
 import io.blockdb.raft.calls.ClusterSecret;
+import io.blockdb.raft.calls.MemberCredentials;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;
@@ -54,8 +55,14 @@ final class MemberSettings {
                         config.get(ClusterSettings.WATCHDOG_TIMEOUT)),
                 config.get(DatabaseSettings.DATA_DIR),
                 options,
-                certificate == null ? secret(config) : certificate.load(),
+                credentials(config, certificate),
                 true); // Whether it may be unprotected was decided when the server started (Exposure).
+    }
+
+    /** What this server shows to other members; null for nothing. */
+    static @Nullable MemberCredentials credentials(ServerConfig config, @Nullable MemberCertificateLoader certificate)
+            throws IOException {
+        return certificate == null ? secret(config) : certificate.load();
     }
 
     private static @Nullable ClusterSecret secret(ServerConfig config) throws IOException {

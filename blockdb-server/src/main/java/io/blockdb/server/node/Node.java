@@ -164,6 +164,11 @@ public interface Node extends Replica, AutoCloseable {
         return database().duties();
     }
 
+    /** The generation of this node's cluster, which is the same on all members; 0 without a cluster. */
+    default long generation() {
+        return 0;
+    }
+
     /** The name of this node. */
     String nodeId();
 

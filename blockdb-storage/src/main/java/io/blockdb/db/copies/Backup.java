@@ -15,6 +15,7 @@ import io.blockdb.db.format.BackupFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.db.format.KnownBackups;
+import io.blockdb.db.format.MemberList;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.DivergedException;
@@ -182,6 +183,7 @@ public final class Backup {
                     copyLedger(target, ledgerId, before == null ? Ledger.GENESIS : before.head(), wanted, files);
             files.addAll(copyIndex(target, index));
             TimeStampCopier.between(options.environment(), source.root(), target.root(), ledgerId, through.blocks());
+            MemberList.copy(fileSystem, source.root(), target.root());
             boolean keys = copyKeys(target) || (before != null && before.keys());
             long covered = writeCheckpoint(target, noted, through);
             if (options.readOnly() && covered < through.blocks() && notSigned.isEmpty()) {

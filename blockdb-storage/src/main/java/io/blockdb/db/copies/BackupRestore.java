@@ -10,6 +10,7 @@ import io.blockdb.db.format.BackupFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.db.format.KnownBackups;
+import io.blockdb.db.format.MemberList;
 import io.blockdb.db.signing.CheckpointSignatures;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
@@ -114,6 +115,7 @@ public final class BackupRestore {
         // The stamps of all shards lie at the top of a data directory.
         TimeStampCopier.between(
                 options.environment(), from.root(), place.temporary(), report.ledgerId(), report.blocks());
+        MemberList.copy(fileSystem, from.root(), temporary);
         opener.openAndClose(temporary, options.withCheckpointAtClose(false));
         return report;
     }

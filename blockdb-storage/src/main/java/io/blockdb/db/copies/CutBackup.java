@@ -5,6 +5,7 @@ import io.blockdb.db.BackupReport;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.Options;
 import io.blockdb.db.format.BackupFormat;
+import io.blockdb.db.format.MemberList;
 import io.blockdb.io.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,8 +72,9 @@ public final class CutBackup {
         }
     }
 
-    /** Adds the time stamps that a member has to the backup that {@link #run} has written. */
-    public void addStamps(Path dataDirectory, BackupReport written) throws IOException {
+    /** Adds the time stamps and the list of members of a data directory to what {@link #run} has written. */
+    public void addMemberFiles(Path dataDirectory, BackupReport written) throws IOException {
+        MemberList.copy(fileSystem, dataDirectory, target.resolve(ShardCopy.name(0)));
         for (int shard = 0; shard < sources.size(); shard++) {
             BackupReport one = written.shards().get(shard);
             TimeStampCopier.between(

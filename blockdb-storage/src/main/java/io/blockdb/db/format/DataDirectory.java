@@ -73,6 +73,8 @@ public final class DataDirectory implements Closeable {
             "raft",
             "shards",
             "PROBE",
+            MemberList.FILE_NAME,
+            MemberList.TEMPORARY_NAME,
             KnownBackups.FILE_NAME,
             KnownBackups.TEMPORARY_NAME,
             BackupFormat.FILE_NAME,

@@ -1,4 +1,4 @@
-package io.blockdb.raft;
+package io.blockdb.raft.generations;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -25,11 +25,11 @@ public record PeerFile(String peerId, String raftAddress) {
     private static final String NAME = "PEER";
 
     /** A member with a new id. */
-    static PeerFile generate(MemberConfig config) {
+    public static PeerFile generate(String nodeId, String raftAddress) {
         return new PeerFile(
-                config.nodeId() + "~"
+                nodeId + "~"
                         + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()),
-                config.raftAddress());
+                raftAddress);
     }
 
     /**
@@ -51,11 +51,11 @@ public record PeerFile(String peerId, String raftAddress) {
         return new PeerFile(id, lines.size() < 2 ? "" : lines.get(1).strip());
     }
 
-    static Path path(Path dataDirectory) {
+    public static Path path(Path dataDirectory) {
         return dataDirectory.resolve("raft").resolve(NAME);
     }
 
-    void write(Path dataDirectory) throws IOException {
+    public void write(Path dataDirectory) throws IOException {
         DurableFile.replace(path(dataDirectory), (peerId + "\n" + raftAddress + "\n").getBytes(UTF_8));
     }
 

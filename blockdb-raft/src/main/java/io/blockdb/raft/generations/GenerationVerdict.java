@@ -1,0 +1,43 @@
+package io.blockdb.raft.generations;
+
+/**
+ * How a generation stands against another one of its ledger. A later constant rests on better evidence and replaces an earlier
+ * one. So all members reach the same verdict, in whatever order they hear of each other.
+ */
+public enum GenerationVerdict {
+    /** Nothing speaks against this generation so far. */
+    OPEN,
+    /** This member has not served since the other one formed. Other members may have. */
+    REPLACED,
+    /** Both have served, and the operator must choose. */
+    DISPUTED,
+    /** This generation goes on. */
+    WON,
+    /** The other one goes on. */
+    LOST,
+    /** The operator has chosen this generation. */
+    CHOSEN,
+    /** The operator has chosen the other one. If both were chosen, both stop. */
+    REJECTED;
+
+    /** What follows for the other generation. */
+    GenerationVerdict opposite() {
+        return switch (this) {
+            case OPEN, REPLACED -> OPEN;
+            case DISPUTED -> DISPUTED;
+            case WON -> LOST;
+            case LOST, REJECTED -> WON;
+            case CHOSEN -> REJECTED;
+        };
+    }
+
+    /** Whether the members may serve. */
+    boolean serves() {
+        return this == OPEN || this == WON || this == CHOSEN;
+    }
+
+    /** Whether the members stop for good. */
+    public boolean isDefeat() {
+        return this == LOST || this == REJECTED;
+    }
+}

@@ -1,0 +1,139 @@
+package io.blockdb.db;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Internal;
+import io.blockdb.db.format.MemberList;
+import io.blockdb.io.DiskFileSystem;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.PartFile;
+import io.blockdb.io.ReadableFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * What an operator decides about the data directory of a stopped server. The server acts on it at its next start.
+ *
+ * @hidden
+ */
+@Internal
+public final class MemberFiles {
+    /** Raft keeps its files on the real disk. */
+    private static final DiskFileSystem DISK = new DiskFileSystem();
+
+    private static final String DETACHED = "DETACHED";
+    private static final String UNFINISHED = "quarantine/history.part";
+    private static final List<String> HISTORY =
+            List.of("ledger", "index", "tree", "keys", "anchors", "shards", MemberList.FILE_NAME);
+
+    /** What a member does at its next start. {@code raft/RECOVER} holds the name in lower case. */
+    public enum Recovery {
+        /** The survivors form a new cluster. */
+        TOGETHER,
+        /** This server forms a new cluster without any other. */
+        ALONE,
+        /** This server joins its cluster again. */
+        REJOIN,
+        /** This server's cluster goes on, if it waits for the operator's choice. Otherwise as {@link #ALONE}. */
+        CHOSEN
+    }
+
+    private MemberFiles() {}
+
+    /** The content of a file of a line or two; empty if it does not exist. */
+    static byte[] read(Path path) throws IOException {
+        if (!DISK.exists(path)) {
+            return new byte[0];
+        }
+        try (ReadableFile file = DISK.openForReading(path)) {
+            byte[] bytes = new byte[4096];
+            return Arrays.copyOf(bytes, Math.max(0, file.read(0, bytes, 0, bytes.length)));
+        }
+    }
+
+    private static boolean has(Path root, String name) throws IOException {
+        return DISK.isDirectory(root) && DISK.exists(root.resolve(name));
+    }
+
+    static void deleteIfExists(Path path) throws IOException {
+        if (DISK.exists(path)) {
+            DISK.delete(path);
+        }
+    }
+
+    /** Asks for a recovery. */
+    public static void request(Path root, Recovery recovery) throws IOException {
+        String word = recovery.name().toLowerCase(Locale.ROOT);
+        PartFile.writeDurably(root.resolve("raft/RECOVER"), (word + "\n").getBytes(UTF_8));
+    }
+
+    /** Whether a directory names the members of a cluster, as that of a member and its restored backup do. */
+    public static boolean namesMembers(Path root) throws IOException {
+        return has(root, MemberList.FILE_NAME);
+    }
+
+    /** Makes a restored directory a copy whose server contacts nobody. */
+    public static void detach(Path root) throws IOException {
+        String text = "This is a detached copy. Its server contacts no member, bucket, anchor or signer.\n";
+        PartFile.writeDurably(root.resolve(DETACHED), text.getBytes(UTF_8));
+        deleteIfExists(root.resolve(MemberList.FILE_NAME));
+    }
+
+    /** Whether {@link #detach} was called. */
+    public static boolean isDetached(Path root) throws IOException {
+        return has(root, DETACHED);
+    }
+
+    /**
+     * Moves the ledgers and the files of Raft into {@code quarantine/}, where they are a data directory that can be read.
+     * The server then joins a cluster as an empty one does, and never forms one. A second call finishes an interrupted one.
+     *
+     * @return where they are now
+     * @throws DatabaseInUseException if the server runs
+     */
+    public static Path giveUpHistory(Path root) throws IOException {
+
+        try (FileSystem.Lock lock = DISK.lock(root.resolve("LOCK"), false)) {
+            if (lock == null) {
+                throw new DatabaseInUseException("the database at " + root + " is in use; stop its server first");
+            }
+            Path part = root.resolve(UNFINISHED);
+            DISK.createDirectories(part);
+            DISK.syncDirectory(root.resolve("quarantine"));
+            DISK.syncDirectory(root);
+            for (String name : HISTORY) {
+                if (DISK.exists(root.resolve(name))) {
+                    DISK.move(root.resolve(name), part.resolve(name));
+                }
+            }
+            if (!DISK.exists(part.resolve("raft"))) {
+                DISK.createDirectories(root.resolve("raft"));
+                DISK.move(root.resolve("raft"), part.resolve("raft"));
+            }
+            DISK.createDirectories(root.resolve("raft"));
+            // The mark of a member keeps writers out of both directories. A recovery fills in an empty one.
+            Path peer = part.resolve("raft/PEER");
+            byte[] id = read(peer);
+            PartFile.writeDurably(peer, id);
+            PartFile.writeDurably(root.resolve("raft/PEER"), id);
+            request(root, Recovery.REJOIN);
+            DISK.syncDirectory(part);
+            DISK.syncDirectory(root);
+            Path kept = part;
+            for (int n = 1; DISK.exists(kept); n++) {
+                kept = part.resolveSibling("history-" + n);
+            }
+            DISK.move(part, kept);
+            DISK.syncDirectory(root.resolve("quarantine"));
+            return kept;
+        }
+    }
+
+    /** Whether {@link #giveUpHistory} was interrupted. No server may start then. */
+    public static boolean isHalfMoved(Path root) throws IOException {
+        return has(root, UNFINISHED);
+    }
+}

@@ -122,3 +122,21 @@ def test_a_signature_is_checked_once(db: Client, table: str) -> None:
     _proofs._check_signature.cache_clear()
     notes = {json.loads(str(entry.receipt))["checkpoint"] for entry in db.scan(table=table)}
     assert _proofs._check_signature.cache_info().misses <= len(notes) + 1 < 10
+
+
+def test_the_answer_about_another_key_is_refused_with_its_evidence(proxied: Client, proxy: Proxy, table: str) -> None:
+    proxied.put("abc", "v", table=table)
+    proxy.misdirect("", "eHl6", "YWJj")
+    with pytest.raises(blockdb.UnprovedError) as unproved:
+        proxied.get("xyz", table=table)
+    assert '"key":"YWJj"' in unproved.value.evidence
+    with pytest.raises(blockdb.MalformedAnswerError, match="different key"):
+        proxied.get("xyz", table=table, verify=False)
+
+
+def test_a_status_proves_no_erasure(proxied: Client, proxy: Proxy, name: str) -> None:
+    proxied.put(name, "v")
+    proxy.rules["/receipt"] = lambda asked: problem(410, "Erased")
+    for read in (lambda: proxied.get(name), lambda: proxied.transact(lambda tx: tx.get(name))):
+        with pytest.raises(blockdb.UnprovedError, match="claims an erasure"):
+            read()

@@ -30,7 +30,7 @@ from ._model import (
 )
 from ._moment import Asked
 from ._proofs import Keys, read_policy, read_signers, to_entry
-from ._prover import Prover
+from ._prover import Prover, only_proved_erasures
 from ._reads import PlainReads, VerifiedRead
 from ._state import ProvedReads, unprovable
 from ._transaction import Transaction, transact
@@ -238,10 +238,11 @@ class Client:
         Only a client with `proved=True` proves absence, and that the revision is the newest one.
         """
         raw, asked, prover = to_bytes(key), Asked.of(at), self._prover(verify, verdict)
-        if prover and self._proved:
-            return self._proved.get(prover, table, raw, asked)
         if prover:
-            return VerifiedRead(prover, table, asked).get(raw)
+            with only_proved_erasures():
+                if self._proved:
+                    return self._proved.get(prover, table, raw, asked)
+                return VerifiedRead(prover, table, asked).get(raw)
         entry = self._plain.get(table, raw, asked.parameter)
         if entry and self._trust:
             self._trust.check_related(entry.ledger_id)

@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Any
 
@@ -191,6 +191,17 @@ def without_value(entry: Entry) -> Error:
         error = unproved(f"{proved}, but the server withholds its value and proves no erasure. {hint}", entry)
         error.state = "withheld"
     return error
+
+
+@contextmanager
+def only_proved_erasures() -> Iterator[None]:
+    """Around a verified get, whose `ErasedError` must come from a receipt and never from a status."""
+    try:
+        yield
+    except ErasedError as error:
+        if error.state is None:
+            raise UnprovedError(f"the server gives no evidence, and claims an erasure instead: {error}") from error
+        raise
 
 
 def in_order(entries: Iterable[Entry], *, reverse: bool = False) -> Iterator[Entry]:

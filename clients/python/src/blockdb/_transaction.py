@@ -10,7 +10,7 @@ from typing import TypeVar
 
 from ._listing import Range, paged
 from ._model import DEFAULT, Commit, Data, Delete, Entry, Put, operation_fields, read_commit, read_found, to_bytes
-from ._prover import Prover, as_answer, exists, in_order
+from ._prover import Prover, as_answer, exists, in_order, only_proved_erasures
 from ._reads import erased_in
 from ._state import ProvedReads, unprovable
 from ._transport import Backoff, Transport
@@ -89,19 +89,18 @@ class Transaction:
         raw = to_bytes(key)
         body = {"table": table, "key": raw, "encoding": "base64", "for_update": for_update}
         read = partial(read_found, table=table, key=raw, in_transaction=True)
-        prover = self._prover()
-        try:
-            shown = unless_absent(lambda: self._call("get", body, Repeat.READ, read))
-        except ErasedError:
-            if prover is None:
-                raise
-            shown = erased_in(self._listing(Range(table, start=raw, stop=raw + b"\0")), raw)
+        prover, fetch = self._prover(), partial(self._call, "get", body, Repeat.READ, read)
         if prover is None:
-            return shown
-        if shown is None:
-            prover.check_silent([prover.trust.holder(table, raw)])
-        prover.verdict.unproved.add("newest" if shown else "absent")
-        return None if shown is None else as_answer(self._checked(prover, shown))
+            return unless_absent(fetch)
+        with only_proved_erasures():
+            try:
+                shown = unless_absent(fetch)
+            except ErasedError:
+                shown = erased_in(self._listing(Range(table, start=raw, stop=raw + b"\0")), raw)
+            if shown is None:
+                prover.check_silent([prover.trust.holder(table, raw)])
+            prover.verdict.unproved.add("newest" if shown else "absent")
+            return None if shown is None else as_answer(self._checked(prover, shown))
 
     def scan(
         self, *, table: str = DEFAULT, prefix: Data | None = None, start: Data | None = None, stop: Data | None = None

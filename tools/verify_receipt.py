@@ -897,6 +897,7 @@ TOP = b"\xff" * 249
 ESCAPED_MAX, FORKS_MAX, SLOTS = 200, 53, 1024
 WHOLE_TRANSACTIONS = "Each shard is complete after its own block. That every transaction is whole is the server's word."
 DECIMAL = "(0|[1-9][0-9]{0,15})"
+CUT = re.compile(r'\{"cut":"([0-9]{1,15}(?:\.[0-9]{1,15}){1,63})"\}')
 STATE_ROOT = re.compile(
     rf'\{{"version":1,"blocks":{DECIMAL},"entries":{DECIMAL},"shard":{DECIMAL},"shards":{DECIMAL},'
     r'"root":"([0-9a-f]{64})"\}'
@@ -1382,7 +1383,11 @@ def show_answer(question: Question, count: int) -> str:
 
 def print_state(saved: Iterator[str], question: Question, keyring: Keyring) -> None:
     answer, now = StateAnswer(question, keyring), time.time_ns() // 1000
-    revisions, late = [], []
+    revisions, late, texts = [], [], list(saved)
+    cut = CUT.fullmatch("".join(texts[-1].split())) if texts else None
+    if cut:
+        question.at = question.at or blocks_after(cut[1])
+    saved = iter(texts[:-1] if cut else texts)
     for text in saved:
         if re.match(r'\{\s*"bundle"', text):
             late = answer.late(itertools.chain([text], saved))

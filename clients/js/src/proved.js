@@ -5,7 +5,7 @@ import { caughtUp, proving } from "./ledger.js";
 import { parseAt, proveMoment } from "./moment.js";
 import { presentOf, rangeOf } from "./reads.js";
 import { factsOf, Prover } from "./receipts.js";
-import { checkPage, isAbout, isAboutOneKey, isPresent, parsePage, positionsOf } from "./verifier/state.js";
+import { checkPage, checkState, isAbout, isAboutOneKey, isPresent, parsePage, positionsOf } from "./verifier/state.js";
 
 /**
  * @import { Entry } from "./entry.js"
@@ -25,6 +25,9 @@ import { checkPage, isAbout, isAboutOneKey, isPresent, parsePage, positionsOf } 
 
 /** With this many transactions whose blocks are not known yet, a write asks for them instead of the next read. */
 const TRANSACTIONS_MAX = 100;
+
+/** @param {string} json */
+const oneLine = (json) => `${json.replace(/[\r\n]/g, "").trim()}\n`;
 
 /** The reads that are proved by proofs of state, and what they must know of the client's own writes. */
 export class ProvedReads {
@@ -140,18 +143,38 @@ export class ProvedReads {
     const key = get ?? history;
     const about =
       key === undefined ? listOf(options) : /** @type {const} */ ({ kind: get ? "key" : "history", key: toKey(key) });
-    // The checker of a file takes each shard at its newest block, unless its question names a cut.
-    const { shards, late } = await this.#answer(new Prover(this.#trust, options), { ...options, ...about }, false);
+    const { shards, late, cut, question } = await this.#answer(new Prover(this.#trust, options), {
+      ...options,
+      ...about,
+    });
     const lines = [];
     for (const pages of shards) {
       for await (const { json } of pages) {
-        lines.push(json);
+        lines.push(oneLine(json));
       }
     }
-    for (const [i, { bundle, revision }] of late.entries()) {
-      lines.push(...(bundle === late[i - 1]?.bundle ? [] : [bundle]), revision.proof.receipt);
+    // Older checkers refuse a file that names its cut, so it does that only if it must.
+    const { heights, micros } = parseAt(options.at);
+    const cutsPresent = cut && !heights && micros === undefined;
+    if (late.length > 0 || (cutsPresent && !(await this.#answers(lines.join(""), question, options.signal)))) {
+      for (const [i, { bundle, revision }] of late.entries()) {
+        lines.push(...(bundle === late[i - 1]?.bundle ? [] : [bundle]), revision.proof.receipt);
+      }
+      lines.push(JSON.stringify({ cut }));
     }
-    return lines.map((line) => `${line.replace(/[\r\n]/g, "").trim()}\n`).join("");
+    return lines.map(oneLine).join("");
+  }
+
+  /**
+   * Whether the pages of a cut also show the newest state of each shard.
+   *
+   * @param {string} pages
+   * @param {Question} question
+   * @param {AbortSignal} [signal]
+   */
+  async #answers(pages, question, signal) {
+    const signers = (await this.#trust.ledgers(signal)).flatMap((ledger) => ledger.signers);
+    return checkState(pages, question, signers, 1).then(Boolean, () => false);
   }
 
   /**
@@ -187,9 +210,8 @@ export class ProvedReads {
    *
    * @param {Prover} prover
    * @param {Asked} asked
-   * @param {boolean} [cutsPresent] whether a list of the present is read at a closed cut
    */
-  async #answer(prover, { table = "default", kind, key, end, at, pageSize, signal }, cutsPresent = true) {
+  async #answer(prover, { table = "default", kind, key, end, at, pageSize, signal }) {
     /** @type {Question} */
     const question = { table, kind, key, end };
     await positionsOf(question);
@@ -201,8 +223,7 @@ export class ProvedReads {
       await this.#locateTransactions(signal);
     }
     const written = (/** @type {TrustedLedger} */ { id }) => this.#blocks.get(id) ?? 0;
-    const needsCut = cutsPresent || when.micros !== undefined;
-    const moment = await proveMoment(prover, table, when, used, needsCut ? written : undefined);
+    const moment = await proveMoment(prover, table, when, used, written);
     const late = [];
     for (const entry of (await moment.late()).filter((one) => isAbout(question, one))) {
       const proved = await prover.receipt(entry);
@@ -216,7 +237,7 @@ export class ProvedReads {
       const state = height === undefined ? { atLeast: written(ledger) } : { at: height + 1 };
       return pagesOf(prover, ledger, { ...question, ...state }, pageSize);
     });
-    return { shards, late };
+    return { shards, late, cut: moment.at, question };
   }
 }
 

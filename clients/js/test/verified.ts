@@ -178,16 +178,26 @@ describe("a moment", { timeout: 240_000 }, () => {
         Array(count).fill('{"n":50}'),
       );
       await assert.rejects(
-        checkState(file.replace(/.*\n$/, ""), question, signers, 1),
+        checkState(file.replace(/.*\n(.*\n)$/, "$1"), question, signers, 1),
         /receipt of entry \d+ is missing/,
       );
     }
 
-    // A file of the present needs no cut, also if the server's cut is behind a shard's newest block.
-    change(front, "/moment?", "table=", `at=${at}&table=`);
-    const present = await proved.stateProof({ table });
-    const pages = await checkState(present, { table, kind: "range", key: new Uint8Array() }, signers, 1);
-    assert.equal(pages.flatMap((page) => page.revisions).length, 2);
+    // A file of the present has whole transactions. It names its cut only if its checker needs that.
+    const whole = { table, kind: "range", key: new Uint8Array() } as const;
+    assert.doesNotMatch(await proved.stateProof({ table }), /"cut"/);
+    const writer = new BlockDb(urls[0], { keys: keys.flat(), proved: true });
+    let overwritten: Promise<unknown> | undefined;
+    front.on("/state/scan", async (asked) => {
+      const page = await front.passOn(asked);
+      overwritten ??= writer.batch(both.map((key) => put(key, 7))).then(() => all(writer.scan({ table })));
+      return overwritten.then(() => page);
+    });
+    const pages = await checkState(await proved.stateProof({ table }), whole, signers, 1);
+    assert.deepEqual(
+      pages.flatMap((page) => page.revisions).map(({ value }) => Buffer.from(value ?? []).toString()),
+      ['{"n":50}', '{"n":50}'],
+    );
 
     front.on("/moment?", () => NO_ROUTE);
     assert.equal(await keysOf(proved.scan({ table })), [...both].sort().join(" "));
@@ -247,4 +257,14 @@ describe("a verified list", { timeout: 240_000 }, () => {
     t.mock.method(Date, "now", () => later);
     assert.equal(await keysOf(db.scan({ table })), "k2");
   });
+});
+
+test("the answer about another key is refused, with its evidence if it has some", async (t) => {
+  const { url, keys } = await single;
+  const front = await Front.start(t, url);
+  const db = new BlockDb(front.url, { keys });
+  await db.put("abc", "v");
+  front.on("/", (asked) => front.passOn({ ...asked, path: asked.path.replace(btoa("xyz"), btoa("abc")) }));
+  await assert.rejects(db.get("xyz"), { name: "UnprovedError", evidence: /"key":"YWJj"/ });
+  await assert.rejects(db.get("xyz", { verify: false }), { name: "MalformedAnswerError" });
 });

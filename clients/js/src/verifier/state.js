@@ -236,7 +236,7 @@ export async function checkPage({ receipt, next, runs, entries }, question, prev
 /**
  * Checks that a proof of state is the whole answer to a question. Returns what its pages prove, or throws Refused.
  *
- * @param {string} text one page on each line, and then the bundles and receipts of late transactions
+ * @param {string} text one page on each line. The evidence of late transactions and a cut may follow
  * @param {Question} question
  * @param {Key[][]} signers the result of parseSigners. All keys must belong to one database
  * @param {number} threshold how many of the signers must have signed, in each ledger
@@ -247,6 +247,11 @@ export async function checkState(text, question, signers, threshold) {
   /** @type {Map<string, ProvedPage>} */
   const lastPages = new Map();
   const lines = text.split("\n").filter((one) => one.trim() !== "");
+  const [, cut] = /^\{"cut":"(\d{1,15}(?:\.\d{1,15}){1,63})"\}$/.exec(lines.at(-1)?.trim() ?? "") ?? [];
+  if (cut) {
+    lines.pop();
+    question = question.cut || question.at !== undefined ? question : { ...question, cut: cut.split(".").map(Number) };
+  }
   const late = lines.some(isBundle) ? lines.splice(lines.findIndex(isBundle)) : [];
   for (const line of lines) {
     const page = reading(() => parsePage(line));

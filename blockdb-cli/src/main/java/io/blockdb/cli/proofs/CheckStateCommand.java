@@ -11,13 +11,16 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.client.trust.LateRows;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
+import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedState;
+import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StatePages;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
@@ -103,11 +106,12 @@ public final class CheckStateCommand extends BaseCommand {
         try {
             // Nothing is shown unless all is valid, and a list may not fit into memory. So the file is read twice.
             LateRows late = new LateRows(question);
-            ends = check(question, keyring, answer, revision -> {}, late);
+            List<Long> heights = heights("--at", at != null ? at : StateFile.cutOf(file));
+            ends = check(question, heights, keyring, answer, revision -> {}, late);
             if (answer.count() > 0 || !late.isEmpty() || format != OutputFormat.TABLE) {
                 StateRows again = new StateRows(question, session(), false);
                 try (Rows rows = Rows.of(format, session(), StateRows.COLUMNS)) {
-                    ends = check(question, keyring, again, revision -> rows.add(again.cells(revision)), late);
+                    ends = check(question, heights, keyring, again, revision -> rows.add(again.cells(revision)), late);
                 }
                 answer = again;
             }
@@ -153,10 +157,14 @@ public final class CheckStateCommand extends BaseCommand {
     }
 
     private List<ProvedState> check(
-            StateQuestion question, Keyring keyring, StateRows rows, StateRows.Visitor visitor, LateRows late)
+            StateQuestion question,
+            List<Long> heights,
+            Keyring keyring,
+            StateRows rows,
+            StateRows.Visitor visitor,
+            LateRows late)
             throws IOException, MalformedException, ProofException {
         boolean knowsLate = !late.isEmpty();
-        List<Long> heights = heights("--at", at);
         List<Long> least = heights("--at-least", atLeast);
         Map<LedgerId, StateQuestion> questions = new HashMap<>();
         StatePages pages = new StatePages(ledger -> Objects.requireNonNull(questions.get(ledger)), keyring);
@@ -165,6 +173,11 @@ public final class CheckStateCommand extends BaseCommand {
                 session().cancellation().check();
                 // The page is checked against the same root, so it cannot gain by naming another shard here.
                 StateRoot root = statedRoot(proof);
+                if (at == null && !heights.isEmpty() && heights.size() != root.shards()) {
+                    throw new ProofException(
+                            ProofException.Step.MOMENT,
+                            "the file's cut has " + heights.size() + " heights for " + root.shards() + " shards");
+                }
                 long blocks = StateRows.blocks("--at", heights, question, root.shard(), root.shards());
                 long fewest = StateRows.blocks("--at-least", least, question, root.shard(), root.shards());
                 questions.putIfAbsent(
@@ -176,20 +189,28 @@ public final class CheckStateCommand extends BaseCommand {
             }
             List<ProvedState> ends = pages.finish();
             if (!knowsLate) {
-                addLate(proofs, ends, keyring, late);
+                addLate(proofs, ends, heights, keyring, late);
             }
             return ends;
         }
     }
 
     /** Checks the late transactions that follow the pages. The next reading of the file adds their rows. */
-    private static void addLate(StateFile proofs, List<ProvedState> ends, Keyring keyring, LateRows late)
+    private static void addLate(
+            StateFile proofs, List<ProvedState> ends, List<Long> heights, Keyring keyring, LateRows late)
             throws ProofException {
         Map<LedgerId, Long> cut = new HashMap<>();
         ends.forEach(end -> cut.put(end.checkpoint().origin().ledgerId(), end.at() - 1));
         Iterator<Receipt> receipts = proofs.receipts().iterator();
         for (Bundle bundle : proofs.bundles()) {
-            for (ProvedMoment.LateEntry entry : ProvedMoment.lateEntries(cut, BundleVerifier.verify(bundle, keyring))) {
+            ProvedTransaction transaction = BundleVerifier.verify(bundle, keyring);
+            ProvedTransaction.Part home = transaction.parts().get(0);
+            if (!cut.containsKey(home.ledger())) {
+                cut.put(
+                        home.ledger(),
+                        heightOf(home, heights, ends.get(0).root().shards()));
+            }
+            for (ProvedMoment.LateEntry entry : ProvedMoment.lateEntries(cut, transaction)) {
                 if (late.asks(entry)) {
                     if (!receipts.hasNext()) {
                         throw new ProofException(ProofException.Step.MOMENT, "the receipt of a late entry is missing");
@@ -199,6 +220,18 @@ public final class CheckStateCommand extends BaseCommand {
                 }
             }
         }
+    }
+
+    /** The height of a shard without a page in the file. Only its keys tell which shard it is. */
+    private static long heightOf(ProvedTransaction.Part home, List<Long> heights, long shards) throws ProofException {
+        for (EntryLeaf entry : home.entries()) {
+            if (heights.size() == shards && !entry.table().isSystem()) {
+                return heights.get(ShardLayout.shardOf(entry.table(), entry.key(), heights.size()));
+            }
+        }
+        throw new ProofException(
+                ProofException.Step.MOMENT,
+                "another shard has decided a transaction of the proof: give --at a height for each shard, or leave it out");
     }
 
     private static StateRoot statedRoot(StateProof proof) throws ProofException {

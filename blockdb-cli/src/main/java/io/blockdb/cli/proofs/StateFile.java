@@ -18,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class StateFile implements Closeable {
     /** Enough for a page with the largest value. */
     private static final int PAGE_LENGTH_MAX = 16 << 20;
+
+    private static final Pattern CUT = Pattern.compile("\\{\"cut\":\"([0-9]{1,15}(?:\\.[0-9]{1,15}){1,63})\"}");
 
     private final Reader in;
     private final List<Bundle> bundles = new ArrayList<>();
@@ -46,10 +50,32 @@ final class StateFile implements Closeable {
         this.in = new BufferedReader(new InputStreamReader(new FileInputStream(file.toFile()), charset));
     }
 
+    /** The cut of shards that the last line of a file names; null if it names none. */
+    static @Nullable String cutOf(Path file) throws IOException, MalformedException {
+        String last = "";
+        try (StateFile objects = new StateFile(file)) {
+            for (String text; (text = objects.nextObject()) != null; ) {
+                last = text;
+            }
+        }
+        return cutIn(last);
+    }
+
+    private static @Nullable String cutIn(String object) {
+        Matcher cut = CUT.matcher(object.replaceAll("[\\s>]", ""));
+        return cut.matches() ? cut.group(1) : null;
+    }
+
     /** The next page; null after the last. The bundles and receipts that follow the pages are kept. */
     @Nullable
     StateProof next() throws IOException, MalformedException {
         for (String text; (text = nextObject()) != null; ) {
+            if (cutIn(text) != null) {
+                if (nextObject() != null) {
+                    throw new MalformedException("the cut must be the last line");
+                }
+                break;
+            }
             byte[] json = text.getBytes(StandardCharsets.UTF_8);
             try {
                 if (bundles.isEmpty()) {

@@ -9,6 +9,7 @@ import io.blockdb.client.Verdict.Caveat;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedState;
+import io.blockdb.proof.StatePages;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.evidence.ProvedMoment.LateEntry;
@@ -33,6 +34,12 @@ public final class StateRead extends CheckedRead {
     /** The bundles and receipts that follow the pages in the file. */
     private final List<String> lateEvidence = new ArrayList<>();
 
+    private final AsOf cut;
+
+    /** Checks the pages of the present as a checker would that is given no cut. Null if that does not matter. */
+    private final @Nullable StatePages withoutCut;
+
+    private boolean needsCut;
     private @Nullable StateProof proof;
 
     /**
@@ -72,6 +79,12 @@ public final class StateRead extends CheckedRead {
         }
         moment.late().forEach(this::fetchLate);
         this.pages = new StatePager(trusted, question, moment.heights(), aged);
+        this.cut = new AsOf(List.copyOf(moment.heights().values()), null);
+        this.needsCut = !lateEvidence.isEmpty();
+        this.withoutCut =
+                file != null && asked.equals(AsOf.NOW) && !moment.heights().isEmpty()
+                        ? new StatePages(ledger -> question, trusted.keys())
+                        : null;
         findings.leavesOpen(Caveat.LATER_BLOCKS);
         findings.leavesOpen(Caveat.ROOT);
     }
@@ -131,11 +144,24 @@ public final class StateRead extends CheckedRead {
             add(ledger, revision, !unsalted.contains(revision.sequence()));
         }
         if (file != null) {
-            file.accept(page.proof().toJson());
-            if (!pages.hasNext()) {
-                lateEvidence.forEach(file);
-            }
+            save(page.proof(), file);
         }
         return pages.hasNext();
+    }
+
+    /** Older checkers refuse a file that names its cut, so it does that only if it must. */
+    private void save(StateProof page, Consumer<String> lines) {
+        lines.accept(page.toJson());
+        try {
+            if (withoutCut != null && !needsCut) {
+                withoutCut.add(page);
+            }
+        } catch (ProofException writtenAfterTheCut) {
+            needsCut = true;
+        }
+        if (needsCut && !pages.hasNext()) {
+            lateEvidence.forEach(lines);
+            lines.accept("{\"cut\":\"" + cut + "\"}");
+        }
     }
 }

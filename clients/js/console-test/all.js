@@ -3,6 +3,5 @@
 import "./job.js";
 import "./data.js";
 import "./import.js";
-import "./lies.js";
 import "./people.js";
 import "./trust.js";

@@ -5,7 +5,7 @@ import "./vectors.js";
 import "./calls.js";
 import "./transactions.js";
 import "./watch.js";
-import "./lies.js";
+import "./checkpoints.js";
 import "./manual.js";
 import "./fork.js";
 import "./shards.js";

@@ -123,6 +123,17 @@ class VerifiedCallsTest {
         assertThrows(UnprovedException.class, () -> verified.get(key, AsOf.height(first.height())));
     }
 
+    @Test
+    void theAnswerAboutAnotherKeyIsRefusedWithItsEvidence() {
+        client.put(Key.of("abc"), "v");
+        front.doing((request, self) -> self.passOn(new Front.Request(
+                request.method(), request.path().replace("/eHl6", "/YWJj"), request.headers(), request.body())));
+        String evidence = assertThrows(UnprovedException.class, () -> client.getVerified(Key.of("xyz")))
+                .evidence();
+        assertTrue(evidence.contains("\"key\":\"YWJj\""), evidence);
+        assertThrows(MalformedAnswerException.class, () -> client.get(Key.of("xyz")));
+    }
+
     private static StateQuestion question(Key key) {
         return StateQuestion.key(TableName.of(key.table()), key.bytes());
     }

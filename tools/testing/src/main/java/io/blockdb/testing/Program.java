@@ -4,8 +4,8 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
@@ -31,8 +31,22 @@ public enum Program {
     NODE("nodejs", List.of("node"), "-e", "require('crypto').webcrypto.subtle.generateKey('Ed25519', false, ['sign'])"),
     /** Version 3 is the first that has this list, and the first that checks Ed25519 signatures of files. */
     OPENSSL("openssl", List.of("openssl"), "list", "-providers"),
+    /** Node.js with the package that drives Chromium. */
+    PLAYWRIGHT("", List.of("node"), "-e", "require.resolve('playwright-core')") {
+        @Override
+        String advice() {
+            return "Install Node.js, and run: npm ci";
+        }
+    },
     PROMTOOL("prometheus", List.of("promtool"), "--version"),
     PYTHON("python3", List.of("python3"), "-c", "import sys; sys.exit(sys.version_info < (3, 8))"),
+    /** A Python that can run the client. */
+    PYTHON_FOR_CLIENT("", List.of("python3"), "-c", "import cryptography, sys; sys.exit(sys.version_info < (3, 10))") {
+        @Override
+        String advice() {
+            return "Put a Python with the packages of clients/python/environment.yml on the PATH";
+        }
+    },
     REDIS_SERVER("redis-server", List.of("redis-server"), "--version"),
     /** The one of util-linux. That of BSD has other options. */
     SCRIPT("bsdutils", List.of("script"), "--version"),
@@ -69,30 +83,38 @@ public enum Program {
     }
 
     String require(String searchPath, boolean required) throws IOException, InterruptedException {
-        Path found = find(searchPath);
-        if (found != null && works(found)) {
-            return found.toString();
+        List<Path> found = find(searchPath);
+        for (Path candidate : found) {
+            if (works(candidate)) {
+                return candidate.toString();
+            }
         }
-        String reason = (found == null ? names.get(0) + " is not on the PATH" : found + " is too old or does not work")
-                + (debianPackage.isEmpty()
-                        ? ". Install it from conda-forge, or from its makers"
-                        : ". On Debian or Ubuntu, run: apt-get install " + debianPackage);
+        String reason =
+                (found.isEmpty() ? names.get(0) + " is not on the PATH" : found.get(0) + " is too old or does not work")
+                        + ". " + advice();
         if (required) {
             throw new AssertionError(reason + " (this test may not be skipped, because " + REQUIRED + " is set)");
         }
         return Assumptions.abort(reason);
     }
 
-    private @Nullable Path find(String searchPath) {
+    String advice() {
+        return debianPackage.isEmpty()
+                ? "Install it from conda-forge, or from its makers"
+                : "On Debian or Ubuntu, run: apt-get install " + debianPackage;
+    }
+
+    private List<Path> find(String searchPath) {
+        List<Path> found = new ArrayList<>();
         for (String name : names) {
             for (String directory : searchPath.split(File.pathSeparator, -1)) {
                 Path candidate = Path.of(directory).resolve(name);
                 if (Files.isRegularFile(candidate) && Files.isExecutable(candidate)) {
-                    return candidate;
+                    found.add(candidate);
                 }
             }
         }
-        return null;
+        return found;
     }
 
     private boolean works(Path program) throws IOException, InterruptedException {

@@ -4,9 +4,11 @@ import io.blockdb.testing.lies.Lie.Kind;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * A change of a body. It names its place by a path, so it also applies to the body of a repeated call, which has other
@@ -22,15 +24,13 @@ record BodyEdit(Kind kind, String name, UnaryOperator<String> change) {
 
     /** All edits of a body. Swapped values and added rows come from the others. */
     static List<BodyEdit> of(String body, List<String> others) {
-        List<JsonText> pool =
-                others.stream().flatMap(other -> JsonText.of(other).all()).toList();
+        Map<String, List<JsonText>> pool = others.stream()
+                .distinct()
+                .flatMap(other -> JsonText.of(other).all())
+                .collect(Collectors.groupingBy(JsonText::role));
         List<BodyEdit> edits = new ArrayList<>();
         JsonText.of(body).all().forEach(value -> {
-            List<JsonText> alike = pool.stream()
-                    .filter(other -> other.shape().equals(value.shape())
-                            || (other.name().equals(value.name())
-                                    && other.name().matches("\\D.*")))
-                    .toList();
+            List<JsonText> alike = pool.getOrDefault(value.role(), List.of());
             ofValue(value, alike, edits);
             if (value.isArray()) {
                 ofRows(value, alike, edits);

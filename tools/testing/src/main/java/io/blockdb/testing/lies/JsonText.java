@@ -23,9 +23,11 @@ import org.jspecify.annotations.Nullable;
 record JsonText(String document, String path, int start, int end, List<JsonText> children) {
     private static final Pattern TOKEN = Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|[{}\\[\\]]|[^\\s,:{}\\[\\]\"]+");
 
+    private static final Pattern INDEX = Pattern.compile("/\\d+");
+
     static JsonText of(String document) {
         Matcher tokens = TOKEN.matcher(document);
-        return document.matches("(?s)[{\\[].*") && tokens.find()
+        return (document.startsWith("{") || document.startsWith("[")) && tokens.find()
                 ? parse(document, "", tokens)
                 : new JsonText(document, "", 0, document.length(), List.of());
     }
@@ -58,7 +60,12 @@ record JsonText(String document, String path, int start, int end, List<JsonText>
 
     /** The path without the numbers of elements. */
     String shape() {
-        return path.replaceAll("/\\d+", "/*");
+        return INDEX.matcher(path).replaceAll("/*");
+    }
+
+    /** Values with the same role can stand for each other: members with one name, and elements of like arrays. */
+    String role() {
+        return name().isEmpty() || Character.isDigit(name().charAt(0)) ? shape() : name();
     }
 
     boolean isArray() {

@@ -51,9 +51,9 @@ public final class LieGenerator {
     public record Means(Map<String, Responder> histories, Map<String, List<String>> words, List<String> parameters) {}
 
     /** One exchange of the call. {@code before} counts the earlier ones with the same route. */
-    private record Step(Request request, Reply reply, int before) {
+    private record Step(Request request, Reply reply, String route, int before) {
         String name() {
-            return request.route() + (before == 0 ? "" : " (from request " + (before + 1) + " on)");
+            return route + (before == 0 ? "" : " (from request " + (before + 1) + " on)");
         }
     }
 
@@ -67,11 +67,12 @@ public final class LieGenerator {
         this.means = means;
         Map<String, Integer> counts = new HashMap<>();
         for (RoundTrip each : recorded) {
-            int before = counts.merge(each.request().route(), 1, Integer::sum) - 1;
-            steps.add(new Step(each.request(), each.reply(), before));
+            String route = each.request().route();
+            int before = counts.merge(route, 1, Integer::sum) - 1;
+            steps.add(new Step(each.request(), each.reply(), route, before));
         }
         // A client may send several requests at once.
-        steps.sort(Comparator.comparing(step -> step.request().route()));
+        steps.sort(Comparator.comparing(Step::route));
     }
 
     /** The lies about a recorded call. To make them, it sends only GET requests. */
@@ -148,7 +149,7 @@ public final class LieGenerator {
     /** The recorded answer to the same request, or else to the same route. */
     private Reply replay(Request request) throws IOException {
         List<Step> alike = steps.stream()
-                .filter(step -> step.request().route().equals(request.route()))
+                .filter(step -> step.route().equals(request.route()))
                 .sorted(Comparator.comparing(step -> !step.request().target().equals(request.target())))
                 .toList();
         return alike.isEmpty() ? honest.answer(request) : alike.get(0).reply();
@@ -340,7 +341,7 @@ public final class LieGenerator {
         lies.putIfAbsent(whole, new Lie(kind, whole, () -> {
             AtomicInteger told = new AtomicInteger(-step.before());
             return request -> {
-                int count = request.route().equals(step.request().route()) ? told.getAndIncrement() : -1;
+                int count = request.route().equals(step.route()) ? told.getAndIncrement() : -1;
                 return (count >= 0 && count < times ? lie : rest).answer(request);
             };
         }));

@@ -27,6 +27,7 @@ public interface Responder {
                 "accept-encoding", "connection", "content-length", "expect", "host", "origin", "transfer-encoding");
         HttpClient http = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
+                .executor(Runnable::run)
                 .proxy(HttpClient.Builder.NO_PROXY)
                 .build();
         return request -> {

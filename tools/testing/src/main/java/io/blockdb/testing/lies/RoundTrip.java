@@ -1,6 +1,7 @@
 package io.blockdb.testing.lies;
 
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * One request and its answer. A body has one character for each byte, so that a lie changes nothing by accident. The
@@ -12,19 +13,20 @@ import java.util.Map;
 public record RoundTrip(Request request, Reply reply) {
     /** An HTTP request. Its target is the path with the query. */
     public record Request(String method, String target, Map<String, String> headers, String body) {
+        private static final Pattern VARYING =
+                Pattern.compile("(?<=/tx/)[^/?]+|(?<=cursor=|nonce=)[^&]+|(?<==)[\\d.]+(?=&|$)");
+
         /** What stays the same when a call is repeated: all but the ids, numbers and cursors that come from answers. */
         public String route() {
-            return method + " "
-                    + target.replaceAll("/tx/[^/?]+", "/tx/*")
-                            .replaceAll("cursor=[^&]*", "cursor=*")
-                            .replaceAll("=[\\d.]+(?=&|$)", "=*");
+            return method + " " + VARYING.matcher(target).replaceAll("*");
         }
 
         boolean isGet() {
             return method.equals("GET");
         }
 
-        Request withTarget(String other) {
+        /** The same request for another path and query. */
+        public Request withTarget(String other) {
             return new Request(method, other, headers, body);
         }
 

@@ -1,9 +1,8 @@
-"""Servers that lie, with and without the ledger's key."""
+"""Which checkpoints a client accepts, how it stores them, and what it reports about the others."""
 
 import json
 import subprocess
 import sys
-from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
@@ -12,28 +11,7 @@ import pytest
 import blockdb
 from blockdb import Client
 from blockdb._checkpoints import FileStore
-from support import Asked, Forger, Proxy, Reply, Server, b64, found, problem
-
-
-@pytest.mark.parametrize(
-    ("old", "new"),
-    [
-        (f'"value":"{b64(b"true")}"', f'"value":"{b64(b"lie!")}"'),
-        ('"entry_index":0', '"entry_index":1'),
-        ('"table":"default"', '"table":"defaulT"'),
-        ('"checkpoint":"blockdb', '"checkpoint":"blockdc'),
-        ('"version":1', '"version":2'),
-        ('"block_path":[', f'"block_path":["{b64(bytes(32))}",'),
-    ],
-)
-def test_a_forged_receipt(proxy: Proxy, keys: str, db: Client, name: str, tmp_path: Path, old: str, new: str) -> None:
-    db.put(name, "true")
-    proxy.alter("table=default", old, new)
-    with Client(proxy.url, keys=keys, checkpoint_file=tmp_path / "seen") as lied_to:
-        with pytest.raises(blockdb.UnprovedError) as unproved:
-            lied_to.get(name)
-        assert new in unproved.value.evidence
-    assert not (tmp_path / "seen").exists()
+from support import Asked, Forger, Proxy, Reply, Server, found, problem
 
 
 def test_a_forged_signature(proxied: Client, proxy: Proxy, name: str) -> None:
@@ -46,75 +24,6 @@ def test_a_forged_signature(proxied: Client, proxy: Proxy, name: str) -> None:
     proxy.rules["/receipt"] = forge
     with pytest.raises(blockdb.SignatureError, match=r"signature of key \w+ is invalid"):
         proxied.get(name)
-
-
-def test_a_true_answer_to_another_question(proxied: Client, proxy: Proxy, table: str, name: str) -> None:
-    first = proxied.put("aaa", "1", table=table)
-    second = proxied.put("aaa", "2", table=table)
-    proxied.put("bbb", "1", table=table)
-    proxied.put("aaa", "1", table=name)
-    for old, new in ((b64(b"aaa"), b64(b"bbb")), (table, name)):
-        proxy.misdirect("", old, new)
-        with pytest.raises(blockdb.UnprovedError, match="different entry"):
-            proxied.get("aaa", table=table)
-        with pytest.raises(blockdb.MalformedAnswerError, match="different key"):
-            proxied.get("aaa", table=table, verify=False)
-    proxy.misdirect("", f"sequence={first.sequence}", f"sequence={second.sequence}")
-    with pytest.raises(blockdb.UnprovedError, match="different entry"):
-        proxied.receipt("aaa", table=table, sequence=first.sequence)
-    proxy.misdirect("", "&at=", "&_at=")
-    for at in (first.height, first.timestamp):
-        with pytest.raises(blockdb.UnprovedError, match="the state at"):
-            proxied.get("aaa", table=table, at=at)
-        with pytest.raises(blockdb.UnprovedError, match="the state at"):
-            list(proxied.scan(table=table, at=at))
-    proxy.misdirect("", "&prefix=", "&_prefix=")
-    with pytest.raises(blockdb.MalformedAnswerError, match="not requested"):
-        list(proxied.scan(table=table, prefix="a"))
-
-
-LISTINGS: dict[str, Callable[[Client, str], object]] = {
-    "/scan": lambda db, table: list(db.scan(table=table)),
-    "/find": lambda db, table: list(db.find("n = 1", table=table)),
-    "/history": lambda db, table: list(db.history("k", table=table)),
-}
-
-
-@pytest.mark.parametrize("route", LISTINGS)
-def test_a_forged_listing(proxied: Client, proxy: Proxy, table: str, route: str) -> None:
-    sequence = proxied.put("k", '{"n":1}', table=table).sequence
-    for old, new in (
-        (b64(b'{"n":1}'), b64(b'{"n":2}')),
-        (f'"sequence_number":{sequence}', f'"sequence_number":{sequence + 1000}'),
-    ):
-        proxy.alter(route, old, new)
-        with pytest.raises(blockdb.VerificationError):
-            LISTINGS[route](proxied, table)
-    for old, new in (("sequence_number", "hidden"), ('"value"', '"hidden"'), ("base64", "rot13")):
-        proxy.alter(route, old, new)
-        with pytest.raises(blockdb.MalformedAnswerError):
-            LISTINGS[route](proxied, table)
-    page = Reply(body=b'{"success":true,"entries":[],"revisions":[],"cursor":"same"}')
-    proxy.rules[route] = lambda asked: page
-    with pytest.raises(blockdb.MalformedAnswerError, match="no progress"):
-        LISTINGS[route](proxied, table)
-
-
-def test_a_value_is_not_taken_without_its_proof(proxied: Client, proxy: Proxy, name: str) -> None:
-    proxied.put(name, "v")
-    proxy.alter("/receipt", f'"value":"{b64(b"v")}","salt":""', '"value":null,"salt":null')
-    with pytest.raises(blockdb.UnprovedError, match="withholds"):
-        proxied.get(name)
-
-
-@pytest.mark.parametrize("body", [b"", b"{}", b"[]", b"null", b'{"version":1}', b"\xff", b'{"parts":[1]}'])
-def test_mangled_proofs(proxied: Client, proxy: Proxy, body: bytes) -> None:
-    proxy.rules[""] = lambda asked: Reply(body=body)
-    for call in (lambda: proxied.get("k"), proxied.checkpoints):
-        with pytest.raises(blockdb.MalformedAnswerError):
-            call()
-    with pytest.raises((blockdb.MalformedAnswerError, blockdb.UnprovedError)):
-        proxied.bundle("id")
 
 
 def test_an_old_checkpoint_is_asked_for_again(proxied: Client, proxy: Proxy, name: str) -> None:

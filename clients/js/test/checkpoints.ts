@@ -1,13 +1,13 @@
-// A proxy without the private key changes the answers of a real server.
+// Which checkpoints a client accepts, how it stores them, and what it reports about the others.
 
 import assert from "node:assert/strict";
 import { createHash, generateKeyPairSync, sign } from "node:crypto";
 import { readdir, utimes, writeFile } from "node:fs/promises";
 import { describe, type TestContext, test } from "node:test";
-import { BlockDb, StaleCheckpointError, UnprovedError } from "blockdb";
+import { BlockDb, StaleCheckpointError } from "blockdb";
 import { FileCheckpointStore } from "blockdb/node";
 import { single } from "./servers.js";
-import { all, base64, Front, gate, problem } from "./support.js";
+import { base64, Front, gate, problem } from "./support.js";
 
 const table = "versions";
 
@@ -21,29 +21,7 @@ async function behindProxy(t: TestContext) {
   return { db, front, honest, checkpoints, ledgerId };
 }
 
-describe("lies", { timeout: 120_000 }, () => {
-  test("a forged or mangled receipt is refused and not remembered", async (t) => {
-    const { db, front, honest, checkpoints, ledgerId } = await behindProxy(t);
-    const before = await checkpoints.load(ledgerId);
-    await honest.put("forged", "v5");
-    for (const [real, forged] of [
-      [`"value":"${base64("v5")}"`, `"value":"${base64("v6")}"`],
-      ['"entry_index":0', '"entry_index":1'],
-      ['"table":"default"', '"table":"defaulT"'],
-      ['"checkpoint":"blockdb', '"checkpoint":"blockdc'],
-      [/\\n\d+\\n/, "\\n9999\\n"],
-    ] as const) {
-      front.alter("/receipt/", (body) => body.replace(real, forged));
-      await assert.rejects(db.get("forged"), { name: "UnprovedError", evidence: /^\{"version":1/ });
-    }
-    for (const mangled of ["", "{}", "[]", "null", '{"version":1}', '{"version":2}']) {
-      front.alter("/", () => mangled);
-      await assert.rejects(db.get("forged"), { name: "MalformedAnswerError" });
-      await assert.rejects(db.checkpoints(), { name: "MalformedAnswerError" });
-    }
-    assert.equal(await checkpoints.load(ledgerId), before);
-  });
-
+describe("checkpoints", { timeout: 120_000 }, () => {
   test("a receipt must have the cosignature that is demanded, and may then be older", async (t) => {
     const { db, front, honest } = await behindProxy(t);
     await honest.put("witnessed", "v");
@@ -62,59 +40,6 @@ describe("lies", { timeout: 120_000 }, () => {
     receipt.checkpoint += `— notary ${base64(line)}\n`;
     assert.equal((await db.receipt("witnessed", { witnesses }))?.text(), "v");
     await assert.rejects(db.receipt("witnessed", { witnesses: undefined }), TypeError);
-  });
-
-  test("a valid receipt must answer the question", async (t) => {
-    const { db, front, honest } = await behindProxy(t);
-    const first = await honest.put("abc", "1", { table });
-    await honest.put("abc", "2", { table });
-    await honest.put("abc", "of another table");
-    await honest.put("xyz", "of another key", { table });
-    const redirect = (from: string | RegExp, to: string) =>
-      front.on("/", (asked) => front.passOn({ ...asked, path: asked.path.replace(from, to) }));
-    for (const [from, to] of [
-      [base64("abc"), base64("xyz")],
-      [table, "default"],
-    ]) {
-      redirect(from, to);
-      await assert.rejects(db.get("abc", { table }), { name: "UnprovedError", message: /another entry/ });
-      await assert.rejects(db.get("abc", { table, verify: false }), { name: "MalformedAnswerError" });
-    }
-    redirect(/&(sequence|at)=\d+/, "");
-    await assert.rejects(db.receipt("abc", { table, sequence: first.sequence }), /another entry/);
-    await assert.rejects(db.get("abc", { table, at: first.height }), /not a value of the state/);
-  });
-
-  test("lists and transactions return no unproved value", async (t) => {
-    const { db, front, honest } = await behindProxy(t);
-    const table = "listed";
-    await honest.batch(
-      [..."ab"].map((key) => ({ type: "put", key, value: '{"n":1}' })),
-      { table },
-    );
-    const forge = (body: string) => body.replaceAll(base64('{"n":1}'), base64('{"n":2}'));
-    const unnumbered = (body: string) =>
-      forge(body)
-        .replace(/"sequence_number":\d+,?/g, "")
-        .replaceAll(",}", "}");
-    for (const [part, change, read] of [
-      ["/scan", forge, () => all(db.scan({ table }))],
-      ["/find", forge, () => all(db.find({ table, where: "n = 1" }))],
-      ["/history", forge, () => all(db.history("a", { table }))],
-      ["/history", (body: string) => body.replace('"put"', '"delete"'), () => all(db.history("a", { table }))],
-      ["/scan", (body: string) => body.replace(base64("a"), base64("A")), () => all(db.scan({ table }))],
-      ["/scan", (body: string) => body.replace(/\[(.*)\]/, "[$1,$1]"), () => all(db.scan({ table }))],
-      ["/get", forge, () => db.transact((tx) => tx.get("a", { table }))],
-      ["/get", unnumbered, () => db.transact((tx) => tx.get("a", { table }))],
-      ["/scan", unnumbered, () => db.transact((tx) => all(tx.scan({ table })))],
-    ] as const) {
-      front.alter(part, change);
-      await assert.rejects(read, UnprovedError, `${change} in ${read}`);
-    }
-    front.on("/scan", (asked) => front.passOn({ ...asked, path: asked.path.replace(/(prefix|from|to)=[^&]*&/, "") }));
-    for (const range of [{ prefix: "b" }, { from: "b" }, { to: "b" }]) {
-      await assert.rejects(all(db.scan({ table, ...range })), /not asked for/);
-    }
   });
 
   test("an old answer is asked for again, and then refused", async (t) => {

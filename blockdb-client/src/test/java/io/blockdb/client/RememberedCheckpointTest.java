@@ -25,10 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Servers that lie, with or without the ledger's own key. A copy of the database that is written to separately signs
- * another history with the same key. Anybody who controls the server's machine can do that.
+ * What the client reports if a server does not continue the remembered checkpoint. A copy of the database that is written
+ * to separately signs another history with the same key.
  */
-class MaliciousServerTest {
+class RememberedCheckpointTest {
     @TempDir
     private Path temp;
 
@@ -112,57 +112,6 @@ class MaliciousServerTest {
 
     private void checkSigned(Checkpoint checkpoint) throws Exception {
         new CheckpointVerifier(List.of(Signer.of(VerifierKey.parse(keys[0]))), 1).verify(checkpoint);
-    }
-
-    @Test
-    void forgedReceipts() throws Exception {
-        client.checkpoint(); // Asks for the layout, so that only receipts of the key follow.
-
-        try (BlockDbClient other = BlockDbClient.builder(front.url()).build()) {
-            other.put(Key.of("k5"), "v5");
-        }
-        Checkpoint before = remembered();
-        List<Front.Mischief> forgeries = List.of(
-                // Change the value, the position of the entry, the table, and the origin of the checkpoint.
-                (request, self) -> altered(self.passOn(request), "\"value\":\"djU=\"", "\"value\":\"djY=\""),
-                (request, self) -> altered(self.passOn(request), "\"entry_index\":0", "\"entry_index\":1"),
-                (request, self) -> altered(self.passOn(request), "\"table\":\"default\"", "\"table\":\"defaulT\""),
-                (request, self) ->
-                        altered(self.passOn(request), "\"checkpoint\":\"blockdb", "\"checkpoint\":\"blockdc"));
-        for (Front.Mischief forgery : forgeries) {
-            front.doing(forgery);
-            UnprovedException unproved = assertThrows(UnprovedException.class, () -> client.getVerified(Key.of("k5")));
-            assertTrue(unproved.evidence().startsWith("{\"version\":1"), unproved.evidence());
-            assertEquals(before, remembered());
-        }
-        front.doing((request, self) -> self.passOn(request));
-        assertEquals(
-                "v5", new String(client.getVerified(Key.of("k5")).orElseThrow().value(), StandardCharsets.UTF_8));
-    }
-
-    private static Front.Reply altered(Front.Reply reply, String what, String by) {
-        assertTrue(reply.text().contains(what), () -> reply.text() + " has no " + what);
-        return reply.withText(reply.text().replace(what, by));
-    }
-
-    @Test
-    void theReceiptOfAnotherEntry() throws Exception {
-        front.doing((request, self) -> self.passOn(new Front.Request(
-                request.method(), request.path().replace("/azQ%3D", "/azM%3D"), request.headers(), request.body())));
-        UnprovedException unproved = assertThrows(UnprovedException.class, () -> client.getVerified(Key.of("k4")));
-        assertTrue(unproved.getMessage().contains("different entry"), unproved.getMessage());
-        assertThrows(MalformedAnswerException.class, () -> client.get(Key.of("k4")));
-    }
-
-    @Test
-    void mangledProofs() throws Exception {
-        client.checkpoint(); // Asks for the layout, so that only receipts of the key follow.
-
-        for (String mangled : List.of("", "{}", "[]", "null", "{\"version\":1}", "{\"version\":2}")) {
-            front.doing((request, self) -> self.passOn(request).withText(mangled));
-            assertThrows(MalformedAnswerException.class, () -> client.receipt(Key.of("k4")), mangled);
-            assertThrows(MalformedAnswerException.class, client::checkpoint, mangled);
-        }
     }
 
     /** The copy writes other entries. When it has as many blocks, it has another root at the same size. */

@@ -1,0 +1,181 @@
+package io.blockdb.cli.conformance;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.TableName;
+import io.blockdb.client.Answer;
+import io.blockdb.client.AsOf;
+import io.blockdb.client.Batch;
+import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.BlockDbClientException;
+import io.blockdb.client.CheckpointStore;
+import io.blockdb.client.Key;
+import io.blockdb.client.LedgerConflictException;
+import io.blockdb.client.ProvedCommit;
+import io.blockdb.client.RefusedException;
+import io.blockdb.client.StaleCheckpointException;
+import io.blockdb.client.Transaction;
+import io.blockdb.client.UnprovedException;
+import io.blockdb.client.UnreachableException;
+import io.blockdb.client.Verdict.Caveat;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProvedRevision;
+import io.blockdb.proof.StateQuestion;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/** The Java client. */
+final class JavaDriver implements Driver {
+    /** The caveats that the judge knows. */
+    static final Map<Caveat, String> WORDS =
+            Map.of(Caveat.TIME, "time", Caveat.COMPLETENESS, "complete", Caveat.WHOLE_TRANSACTIONS, "transactions");
+
+    private List<CheckpointStore> stores;
+    private BlockDbClient client;
+
+    @Override
+    public boolean offers(Scenario scenario) {
+        return scenario.isForALibraryWith("age", "getVerified")
+                && !scenario.question().isAtADate();
+    }
+
+    private void connect(Task task) throws IOException, MalformedException {
+        close();
+        stores = new ArrayList<>(List.of(CheckpointStore.inMemory()));
+        for (int shard = 0; shard < task.checkpoints().size(); shard++) {
+            Checkpoint known = Checkpoint.parse(task.checkpoints().get(shard));
+            if (shard > 0) {
+                stores.add(stores.get(0).ofLedger(known.origin().ledgerId()));
+            }
+            stores.get(shard).replace(null, known);
+        }
+        client = BlockDbClient.builder(task.url())
+                .token(task::token)
+                .verifierKeys(task.keys().toArray(String[]::new))
+                .checkpointStore(stores.get(0))
+                .timeout(Duration.ofMinutes(2))
+                .retryFor(Duration.ZERO)
+                .build();
+    }
+
+    @Override
+    public void close() {
+        if (client != null) {
+            client.close();
+        }
+    }
+
+    @Override
+    public CallOutcome run(Task task) throws IOException, MalformedException {
+        if (!task.again()) {
+            connect(task);
+        }
+        Question question = task.question();
+        List<Row> rows = new ArrayList<>();
+        Set<String> unproved = new HashSet<>();
+        End end = End.ANSWER;
+        String message = "";
+        try {
+            Key key = Key.of(question.table(), question.key());
+            if (question.isWrite()) {
+                write(question)
+                        .entries()
+                        .forEach(place ->
+                                rows.add(new Row(place.key().text(), "", place.sequence() + " " + place.height())));
+            } else if ("age".equals(question.via())) {
+                client.proved().get(key, Duration.ofHours(1)).ifPresent(revision -> rows.add(row(revision)));
+            } else if ("getVerified".equals(question.via())) {
+                client.getVerified(key)
+                        .ifPresent(entry -> rows.add(new Row(
+                                new String(entry.key(), UTF_8),
+                                new String(entry.value(), UTF_8),
+                                entry.sequence() + " " + entry.timestamp())));
+            } else {
+                Answer answer = read(question);
+                answer.forEach(revision -> rows.add(row(revision)));
+                answer.verdict().unproved().forEach(caveat -> unproved.add(WORDS.getOrDefault(caveat, caveat.name())));
+            }
+        } catch (RuntimeException e) {
+            end = end(e, question);
+            message = e + (end == End.CRASH ? " at " + Arrays.toString(e.getStackTrace()) : "");
+        }
+        List<String> notes = new ArrayList<>();
+        for (CheckpointStore store : stores) {
+            Checkpoint remembered = store.load();
+            if (remembered != null) {
+                notes.add(remembered.note());
+            }
+        }
+        return new CallOutcome(end, rows, unproved, notes, null, message);
+    }
+
+    private Answer read(Question question) {
+        TableName table = TableName.of(question.table());
+        byte[] key = question.key().getBytes(UTF_8);
+        StateQuestion asked = switch (question.call()) {
+            case "get" -> StateQuestion.key(table, key);
+            case "history" -> StateQuestion.history(table, key);
+            default -> StateQuestion.prefix(table, key);
+        };
+        String at = question.at();
+        AsOf moment = at == null ? AsOf.NOW : at.contains("T") ? AsOf.time(Instant.parse(at)) : AsOf.cut(at);
+        return question.proved()
+                ? client.proved().answer(asked, moment)
+                : client.verified().read(asked, moment);
+    }
+
+    private static Row row(ProvedRevision revision) {
+        return new Row(
+                new String(revision.key(), UTF_8),
+                revision.value() == null
+                        ? revision.state().name().toLowerCase(Locale.ROOT)
+                        : new String(revision.value(), UTF_8),
+                revision.sequence() + " " + revision.height() + " " + revision.expiresAt() + " " + revision.author());
+    }
+
+    private ProvedCommit write(Question question) {
+        if (question.call().equals("transaction")) {
+            try (Transaction transaction = client.verified().begin()) {
+                question.writes()
+                        .forEach(write -> transaction.put(Key.of(question.table(), write.key()), write.value()));
+                transaction.commit();
+                return transaction.proved().orElseThrow();
+            }
+        }
+        Batch batch = new Batch();
+        for (Write write : question.writes()) {
+            Key key = Key.of(question.table(), write.key());
+            if (write.value() == null) {
+                batch.delete(key);
+            } else if (write.seconds() > 0) {
+                batch.put(key, write.value().getBytes(UTF_8), Duration.ofSeconds(write.seconds()));
+            } else if (question.call().equals("put")) {
+                return client.verified().put(key, write.value());
+            } else {
+                batch.put(key, write.value());
+            }
+        }
+        return client.verified().write(batch);
+    }
+
+    private static End end(RuntimeException e, Question question) {
+        if (e instanceof UnprovedException
+                || e instanceof LedgerConflictException
+                || e instanceof StaleCheckpointException) {
+            return End.ALARM;
+        }
+        if (question.isWrite() && (e instanceof RefusedException || e instanceof UnreachableException)) {
+            return End.NOT_WRITTEN;
+        }
+        return e instanceof BlockDbClientException ? End.ERROR : End.CRASH;
+    }
+}

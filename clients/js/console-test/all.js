@@ -4,4 +4,5 @@ import "./job.js";
 import "./data.js";
 import "./import.js";
 import "./people.js";
+import "./sign-on.js";
 import "./trust.js";

@@ -11,8 +11,8 @@ import { BlockDb } from "../src/index.js";
 
 /** @typedef {{url: string, token: string, admin: BlockDb}} Server `token` is that of the admin */
 
-const bin = `${process.env.BLOCKDB_HOME ?? "target/blockdb"}/bin`;
-const env = { BLOCKDB_JAVA_OPTS: "-XX:TieredStopAtLevel=1 -Xmx400m", BLOCKDB_CDS: "off", ...process.env };
+export const bin = `${process.env.BLOCKDB_HOME ?? "target/blockdb"}/bin`;
+export const env = { BLOCKDB_JAVA_OPTS: "-XX:TieredStopAtLevel=1 -Xmx400m", BLOCKDB_CDS: "off", ...process.env };
 
 export const work = mkdtempSync(`${tmpdir()}/blockdb-console-`);
 
@@ -38,7 +38,7 @@ async function cli(words, token) {
   return (await promisify(execFile)(`${bin}/blockdb-cli`, words, options)).stdout.trim();
 }
 
-async function freePort() {
+export async function freePort() {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
@@ -59,7 +59,7 @@ const adminToken = (async () => {
  * @param {string[]} flags
  * @returns {Promise<Server>}
  */
-async function serve(name, flags) {
+export async function serve(name, flags) {
   const token = await adminToken;
   await cp(`${work}/start`, `${work}/${name}`, { recursive: true });
   const server = spawn(`${bin}/blockdb-server`, ["--data-dir", `${work}/${name}`, ...flags], {

@@ -155,7 +155,7 @@ public final class Setting<T> {
     /** The variables that the server reads: those of its declaration, then the one that is made of table and name. */
     public List<String> serverVariables() {
         List<String> names = new ArrayList<>(variables);
-        String systematic = ("BLOCKDB_" + table + "_" + name).toUpperCase(Locale.ROOT);
+        String systematic = ("BLOCKDB_" + table + "_" + name).replace('.', '_').toUpperCase(Locale.ROOT);
         if (!names.contains(systematic)) {
             names.add(systematic);
         }

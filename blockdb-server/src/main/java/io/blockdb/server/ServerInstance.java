@@ -117,6 +117,7 @@ record ServerInstance(
             AnchorScheduler anchors = new AnchorScheduler(config, node, environment, witnesses.anchors(), duties);
             anchors.bindTo(metrics, warnings);
             CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.steady(), clock);
+            authenticator.start(duties.ofServer());
             MonitoringSources monitoring =
                     new MonitoringSources(metrics, warnings, anchors, Version.number(), System.nanoTime());
             OpenTransactions transactions = new OpenTransactions(node, config, memory);

@@ -99,7 +99,7 @@ class ArchitectureTest {
             Map.entry(".anchors", List.of("io.blockdb.io")),
             Map.entry(".feed", List.of(JSON, "io.blockdb.ledger", "io.blockdb.raft..", "io.blockdb.shards")),
             Map.entry(".metrics", List.of("com.sun.management..", "io.micrometer..", "io.prometheus.metrics..", JSON)),
-            Map.entry(".security", List.of(JSON)),
+            Map.entry(".security", List.of(JSON, "com.nimbusds..")),
             Map.entry(".node", List.of(JSON_NAMES, "io.blockdb.io", "io.blockdb.raft..", "io.blockdb.shards")),
             Map.entry(".config", List.of("org.tomlj..", "io.blockdb.io", "com.sun.management..")));
 

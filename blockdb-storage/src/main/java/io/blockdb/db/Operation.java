@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.base.Internal;
@@ -313,4 +314,7 @@ public sealed interface Operation {
 
     /** Sets the SHA-256 of an API token's secret. The entry needs a salt. */
     record SetToken(String principal, String token, byte[] digest) implements Operation {}
+
+    /** Links a principal to an account of single sign-on. The entry needs a salt. */
+    record SetIdentity(String principal, Identity identity) implements Operation {}
 }

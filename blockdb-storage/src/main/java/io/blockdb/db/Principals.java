@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.access.TokenText;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * {@code _credentials}. They are erased when they are replaced or revoked. This class compares them, and nothing ever
  * returns them to a caller.
  *
+ * <p>A principal of single sign-on has the name {@code sso-ID} in {@code _principals}. Its real name and its account are
+ * a credential, so its removal erases them. Until then, all methods give the real name.
+ *
  * <p>A method that changes something returns when the change is durable and the replaced or revoked credentials are
  * overwritten on the disk. The last argument {@code author} is the id of the principal who makes the change, or an
  * empty string. These methods throw like {@link BlockDb#write}.
@@ -38,6 +42,7 @@ public final class Principals {
     private static final int ATTEMPTS_MAX = 20;
 
     private static final int ID_BYTES = 8;
+    private static final String SIGN_ON_PREFIX = "sso-";
 
     private final Supplier<ReadView> views;
     private final LedgerState state;
@@ -73,10 +78,11 @@ public final class Principals {
     /** All principals, including removed ones, sorted by id. */
     public List<Principal> list() throws IOException {
         List<Principal> found = new ArrayList<>();
-        try (KeyCursor cursor = views.get().cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
+        ReadView view = views.get();
+        try (KeyCursor cursor = view.cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
             while (cursor.next()) {
                 if (PrincipalsTable.isPrincipal(cursor.key())) {
-                    found.add(PrincipalsTable.principal(cursor.key(), cursor.value()));
+                    found.add(withRealName(view, PrincipalsTable.principal(cursor.key(), cursor.value())));
                 }
             }
         }
@@ -94,7 +100,33 @@ public final class Principals {
         }
         byte[] key = PrincipalsTable.principalKey(id);
         byte[] value = view.get(SystemTables.PRINCIPALS, key);
-        return value == null ? null : PrincipalsTable.principal(key, value);
+        return value == null ? null : withRealName(view, PrincipalsTable.principal(key, value));
+    }
+
+    private static Principal withRealName(ReadView view, Principal stored) throws IOException {
+        Identity identity = stored.name().startsWith(SIGN_ON_PREFIX) ? identity(view, stored.id()) : null;
+        return identity == null
+                ? stored
+                : new Principal(stored.id(), identity.name(), stored.active(), stored.grants());
+    }
+
+    private static @Nullable Identity identity(ReadView view, String id) throws IOException {
+        Revision found = view.credential(CredentialsTable.identityKey(id));
+        byte[] value = found == null ? null : found.value();
+        return value == null ? null : CredentialsTable.identity(value);
+    }
+
+    /** The active principal of an account of single sign-on, or null. Searches all principals. */
+    public @Nullable Principal byIdentity(String issuer, String subject) throws IOException {
+        for (Principal principal : list()) {
+            Identity identity = principal.active() ? identity(views.get(), principal.id()) : null;
+            if (identity != null
+                    && identity.issuer().equals(issuer)
+                    && identity.subject().equals(subject)) {
+                return principal;
+            }
+        }
+        return null;
     }
 
     /** The active principal with a name, or null. Searches all principals. */
@@ -166,6 +198,7 @@ public final class Principals {
      */
     public Principal add(String name, Collection<Grant> grants, String author) throws IOException {
         Principal principal = Principal.of(drawId(), name, grants);
+        requireNoSignOnNamed(name);
         change(view -> new Change(List.of(new Operation.AddPrincipal(principal)), 0), author);
         return principal;
     }
@@ -183,8 +216,41 @@ public final class Principals {
         PasswordHash hash = PasswordHash.of(password, random(PasswordHash.SALT_LENGTH), rounds);
         List<Operation> operations =
                 List.of(new Operation.AddPrincipal(principal), new Operation.SetPassword(principal.id(), hash));
+        requireNoSignOnNamed(name);
         change(view -> new Change(operations, 0), author);
         return principal;
+    }
+
+    /**
+     * Adds a principal that logs in by single sign-on.
+     *
+     * @throws RefusedException if an active principal has the name or the account
+     */
+    public synchronized Principal addSignOn(Identity identity, Collection<Grant> grants, String author)
+            throws IOException {
+        refuseIfTaken(named(identity.name()), "name");
+        refuseIfTaken(byIdentity(identity.issuer(), identity.subject()), "subject");
+        String id = drawId();
+        Principal stored = Principal.of(id, SIGN_ON_PREFIX + id, grants);
+        writePath.define(List.of(new Operation.AddPrincipal(stored), new Operation.SetIdentity(id, identity)), author);
+        return Principal.of(id, identity.name(), grants);
+    }
+
+    /** The rules of the ledger compare only the names in {@code _principals}, because no rule may depend on an erasable value. */
+    private void requireNoSignOnNamed(String name) throws IOException {
+        Principal other = named(name);
+        if (other != null && identity(views.get(), other.id()) != null) {
+            refuseIfTaken(other, "name");
+        }
+    }
+
+    private static void refuseIfTaken(@Nullable Principal other, String what) throws RefusedException {
+        if (other != null) {
+            throw new RefusedException(
+                    RefusedException.Reason.PRINCIPAL_CONFLICT,
+                    List.of(),
+                    "principal '" + other.name() + "' (id " + other.id() + ") has this " + what + " already");
+        }
     }
 
     /**

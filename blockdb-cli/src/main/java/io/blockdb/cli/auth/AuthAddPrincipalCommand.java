@@ -8,8 +8,10 @@ import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code auth add-principal}: adds a person or a program. */
@@ -24,6 +26,7 @@ import picocli.CommandLine.Parameters;
             "",
             "The name stays in the ledger forever. If a person may have to be forgotten one day, choose a name",
             "that does not identify them. To let the principal log in, set a password or create a token.",
+            "With --subject it logs in by single sign-on, and its removal erases the name and the subject.",
             "",
             "Examples:",
             "  blockdb-cli auth add-principal root --role admin",
@@ -32,6 +35,15 @@ import picocli.CommandLine.Parameters;
 final class AuthAddPrincipalCommand extends BaseCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The name: 1 to 128 bytes, without a colon.")
     private String name;
+
+    @Option(names = "--subject", paramLabel = "SUB", description = "For single sign-on: the claim sub of its tokens.")
+    private @Nullable String subject;
+
+    @Option(
+            names = "--issuer",
+            paramLabel = "URL",
+            description = "Their claim iss. Default with --url: that of the server.")
+    private @Nullable String issuer;
 
     @Mixin
     private GrantOptions roles;
@@ -46,7 +58,13 @@ final class AuthAddPrincipalCommand extends BaseCommand {
         OutputFormat format = format();
         Principal.checkName(name);
         List<Grant> grants = roles.grants();
-        Principal added = database().writing(db -> db.accounts().add(name, grants));
+        if (issuer != null && subject == null) {
+            throw new IllegalArgumentException("--issuer needs --subject");
+        }
+        Principal added = database()
+                .writing(db -> subject == null
+                        ? db.accounts().add(name, grants)
+                        : db.accounts().addSignOn(name, issuer, subject, grants));
         String sentence = "Successfully added principal %s (id %s)".formatted(Text.printable(name), added.id());
         PrincipalRows.print(out(), format, sentence, added);
         return ExitCode.DONE;

@@ -5,6 +5,7 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The principals of a database, in a directory or on a server: their roles, passwords and tokens. Refusals are reported
@@ -34,6 +35,13 @@ public interface Accounts {
 
     /** Adds a principal. */
     Principal add(String name, List<Grant> grants) throws IOException;
+
+    /**
+     * Adds a principal that logs in by single sign-on.
+     *
+     * @param issuer null for that of the server's settings
+     */
+    Principal addSignOn(String name, @Nullable String issuer, String subject, List<Grant> grants) throws IOException;
 
     /** Grants and revokes roles, and returns the changed principal. */
     Principal change(String id, List<Grant> granted, List<Grant> revoked) throws IOException;

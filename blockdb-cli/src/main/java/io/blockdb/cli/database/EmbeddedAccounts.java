@@ -2,6 +2,7 @@ package io.blockdb.cli.database;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.db.Principals;
@@ -11,6 +12,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The principals of a database that is open in this process. No author is recorded. */
 public final class EmbeddedAccounts implements Accounts {
@@ -37,6 +39,15 @@ public final class EmbeddedAccounts implements Accounts {
     @Override
     public Principal add(String name, List<Grant> grants) throws IOException {
         return principals.add(name, grants, NOBODY);
+    }
+
+    @Override
+    public Principal addSignOn(String name, @Nullable String issuer, String subject, List<Grant> grants)
+            throws IOException {
+        if (issuer == null) {
+            throw new IllegalArgumentException("--subject needs --issuer, unless you name a server with --url");
+        }
+        return principals.addSignOn(new Identity(issuer, subject, name), grants, NOBODY);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.blockdb.cli.database.Accounts;
 import io.blockdb.client.wire.AccountCalls;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The principals of a database on a server. Changes are made in the name of the token's principal. */
 record RemoteAccounts(RemoteStore server) implements Accounts {
@@ -25,6 +26,13 @@ record RemoteAccounts(RemoteStore server) implements Accounts {
     public Principal add(String name, List<Grant> grants) throws IOException {
         Principal added = server.execute(AccountCalls.add(name, grants.isEmpty() ? null : grants.get(0)));
         return grants.size() < 2 ? added : change(added.id(), grants.subList(1, grants.size()), List.of());
+    }
+
+    @Override
+    public Principal addSignOn(String name, @Nullable String issuer, String subject, List<Grant> grants)
+            throws IOException {
+        Principal added = server.execute(AccountCalls.addSignOn(name, issuer, subject));
+        return grants.isEmpty() ? added : change(added.id(), grants, List.of());
     }
 
     @Override

@@ -40,6 +40,17 @@ public final class AccountCalls {
         return request.reading(done -> principal(done.object("principal")));
     }
 
+    /** Adds a principal of single sign-on, without grants. */
+    public static ApiCall<Principal> addSignOn(String name, @Nullable String issuer, String subject) {
+        return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
+            json.writeStringField("name", name);
+            json.writeStringField("subject", subject);
+            if (issuer != null) {
+                json.writeStringField("issuer", issuer);
+            }
+        }));
+    }
+
     /** Adds a principal with a first grant, or with none. */
     public static ApiCall<Principal> add(String name, @Nullable Grant first) {
         return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.UNSAFE_WRITE, json -> {

@@ -2,6 +2,7 @@ package io.blockdb.raft.log;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
@@ -76,6 +77,7 @@ public final class ProposalCodec {
     private static final int SWEEP = 31;
     private static final int SET_PROVED = 32;
     private static final int ADD_ROOT = 33;
+    private static final int SET_IDENTITY = 34;
 
     private ProposalCodec() {}
 
@@ -252,6 +254,11 @@ public final class ProposalCodec {
             out.u8(SET_TOKEN).text(set.principal());
             out.text(set.token());
             out.sized(set.digest());
+        } else if (operation instanceof Operation.SetIdentity set) {
+            out.u8(SET_IDENTITY).text(set.principal());
+            out.text(set.identity().issuer());
+            out.text(set.identity().subject());
+            out.text(set.identity().name());
         } else {
             throw new IllegalArgumentException("no bytes are defined for " + operation);
         }
@@ -345,6 +352,7 @@ public final class ProposalCodec {
             case REVOKE_TOKEN -> new Operation.RevokeToken(in.text(), in.text());
             case SET_PASSWORD ->
                 new Operation.SetPassword(in.text(), PasswordHash.kept(length(in), in.sized(), in.sized()));
+            case SET_IDENTITY -> new Operation.SetIdentity(in.text(), new Identity(in.text(), in.text(), in.text()));
             case SET_TOKEN -> new Operation.SetToken(in.text(), in.text(), in.sized());
             default ->
                 throw in.corrupt(

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
@@ -121,6 +122,18 @@ class ProposalCodecTest {
         assertEquals(
                 "01000002" + "20056e6f7465730100" + "21056e6f7465738301"
                         + HexFormat.of().formatHex(root.encode()) + "00",
+                HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
+        ByteReader in = reader(bytes);
+        ProposalHeader.read(in);
+        assertEquals(operations, ProposalCodec.read(in).get(0).operations());
+    }
+
+    @Test
+    void anIdentityHasFixedBytes() throws IOException {
+        List<Operation> operations = List.of(new Operation.SetIdentity("p", new Identity("i", "s", "n")));
+        byte[] bytes = encode(List.of(new Batch("", operations, List.of(Batch.NO_SALT), null)));
+        assertEquals(
+                "01000001" + "22017001690173016e00",
                 HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
         ByteReader in = reader(bytes);
         ProposalHeader.read(in);

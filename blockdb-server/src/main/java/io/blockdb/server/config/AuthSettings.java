@@ -22,6 +22,8 @@ public final class AuthSettings {
     public static final Setting<Boolean> REQUIRE_AUTH_FOR_READS = TABLE.declare(
                     "require_auth_for_reads", TRUE_OR_FALSE, "true")
             .help("Whether reads need authentication too. Ignored while authentication is off.");
+    public static final Setting<Boolean> PASSWORDS = TABLE.declare("passwords", TRUE_OR_FALSE, "true")
+            .help("Whether passwords are accepted. API tokens and single sign-on work without them.");
     public static final Setting<Duration> SESSION_DURATION = TABLE.declare(
                     "session_duration_hours",
                     time(Duration.ofMinutes(1), Duration.ofDays(365), Duration.ofHours(1)),

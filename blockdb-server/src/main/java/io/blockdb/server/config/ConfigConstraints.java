@@ -51,6 +51,26 @@ final class ConfigConstraints {
         raftPort(values, errors);
         memberCertificate(values, errors);
         witnesses(values, errors);
+        signOn(values, errors);
+    }
+
+    private static void signOn(GivenValues values, ConfigErrors errors) {
+        String audience = values.get(OidcSettings.AUDIENCE);
+        if (values.get(OidcSettings.ISSUER).isEmpty()) {
+            return;
+        }
+        if (!values.get(AuthSettings.ENABLED)) {
+            add(values, errors, OidcSettings.ISSUER, "needs auth.enabled = true; otherwise nobody has to log in");
+        }
+        if (audience.isEmpty()) {
+            add(values, errors, OidcSettings.ISSUER, "needs auth.oidc.audience as well");
+        } else if (audience.equals(values.get(OidcSettings.CLIENT_ID))) {
+            add(
+                    values,
+                    errors,
+                    OidcSettings.AUDIENCE,
+                    "must differ from auth.oidc.client_id, which is the audience of ID tokens");
+        }
     }
 
     private static void witnesses(GivenValues values, ConfigErrors errors) {

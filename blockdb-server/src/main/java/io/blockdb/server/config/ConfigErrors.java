@@ -16,7 +16,7 @@ final class ConfigErrors {
 
     /** Adds that there is no setting of that name, and suggests the one that was probably meant. */
     void unknown(String where, String path) {
-        int dot = path.indexOf('.');
+        int dot = path.lastIndexOf('.');
         List<String> known = new ArrayList<>();
         for (Setting<?> setting : Settings.ALL) {
             known.add(setting.path());

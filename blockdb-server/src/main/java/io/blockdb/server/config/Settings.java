@@ -16,6 +16,7 @@ final class Settings {
             DatabaseSettings.TABLE,
             BackupSettings.TABLE,
             AuthSettings.TABLE,
+            OidcSettings.TABLE,
             LimitSettings.TABLE,
             LoggingSettings.TABLE,
             AnchorSettings.TABLE,

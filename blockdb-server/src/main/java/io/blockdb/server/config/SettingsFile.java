@@ -66,9 +66,7 @@ final class SettingsFile {
         for (String section : toml.keySet()) {
             Object value = toml.get(List.of(section));
             if (value instanceof TomlTable table && Settings.tableNames().contains(section)) {
-                for (String key : table.keySet()) {
-                    setting(section, key, table.get(List.of(key)), toml.inputPositionOf(List.of(section, key)));
-                }
+                table(section, table);
             } else if (value instanceof TomlTable) {
                 unknownTable(section, toml.inputPositionOf(List.of(section)));
             } else if (Settings.tableNames().contains(section)) {
@@ -76,6 +74,17 @@ final class SettingsFile {
                         place(toml.inputPositionOf(List.of(section))), section + " must be a table: [" + section + "]");
             } else {
                 outsideOfTables(section, toml.inputPositionOf(List.of(section)));
+            }
+        }
+    }
+
+    private void table(String section, TomlTable table) {
+        for (String key : table.keySet()) {
+            Object value = table.get(List.of(key));
+            if (value instanceof TomlTable inner && Settings.tableNames().contains(section + "." + key)) {
+                table(section + "." + key, inner);
+            } else {
+                setting(section, key, value, table.inputPositionOf(List.of(key)));
             }
         }
     }

@@ -56,7 +56,6 @@ public final class HttpAuthorizer {
      */
     void admit(Context ctx, RouteAccess access, boolean stream) throws IOException {
         if (access == RouteAccess.OPEN) {
-
             return;
         }
         String relayed = HttpForwarder.principal(ctx);
@@ -111,7 +110,7 @@ public final class HttpAuthorizer {
      */
     private void challenge(Context ctx) {
         ctx.header("WWW-Authenticate", "Bearer realm=\"blockdb\"");
-        if (origins.mayUsePassword(ctx) && !CorsPolicy.showsToken(ctx)) {
+        if (authenticator.acceptsPasswords() && origins.mayUsePassword(ctx) && !CorsPolicy.showsToken(ctx)) {
             ctx.addHeader("WWW-Authenticate", "Basic realm=\"blockdb\", charset=\"UTF-8\"");
         }
     }

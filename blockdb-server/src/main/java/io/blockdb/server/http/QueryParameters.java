@@ -120,13 +120,14 @@ public final class QueryParameters {
 
     /**
      * Refuses a query with an unknown parameter, or with the same one twice. Names that begin with an underscore are
-     * ignored: clients add such parameters to bypass caches.
+     * ignored: clients add such parameters to bypass caches. A provider of single sign-on sends the browser back to the
+     * console with parameters of its own choice.
      *
      * @param route the template of the route's path
      * @throws HttpProblem if the query is refused
      */
     void check(String method, String route, Map<String, List<String>> query) {
-        if (query.isEmpty()) {
+        if (query.isEmpty() || (route.equals("/console") && query.containsKey("state"))) {
             return;
         }
         String asked = method.equals("HEAD") ? "get" : method.toLowerCase(Locale.ROOT);

@@ -24,6 +24,11 @@ public record StaticFile(byte[] bytes, byte[] gzip, String type, String policy, 
 
     private static final int TAG_BYTES = 8;
 
+    /** The policy of a page that may also call one other origin. */
+    public static String policyCalling(String origin) {
+        return POLICY.replace("connect-src 'self'", "connect-src 'self' " + origin);
+    }
+
     /** Reads a resource of this package. */
     public static StaticFile read(String name, String type) {
         return of(text(name).getBytes(StandardCharsets.UTF_8), type, POLICY);

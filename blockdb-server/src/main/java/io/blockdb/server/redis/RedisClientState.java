@@ -2,7 +2,6 @@ package io.blockdb.server.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.access.TokenText;
 import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.CallerAuthenticator;
@@ -120,9 +119,9 @@ final class RedisClientState {
     }
 
     /**
-     * Authenticates with a name and a password, or with an API token.
+     * Authenticates with a name and a password, or with a token.
      *
-     * @param user null: the password is a token, or that of the principal {@code default}
+     * @param user null or {@code default}: the password is a token, or that of the principal {@code default}
      * @throws CommandException if they are wrong, or the attempt was not checked
      */
     void authenticate(@Nullable String user, String password) throws IOException {
@@ -136,7 +135,7 @@ final class RedisClientState {
             }
             return;
         }
-        boolean token = user == null && TokenText.parse(password) != null;
+        boolean token = (user == null || user.equals("default")) && authenticator.isToken(password);
         String name = user == null ? "default" : user;
         String authorization = token
                 ? "Bearer " + password
@@ -146,7 +145,10 @@ final class RedisClientState {
             Caller caller = authenticator.admit(facts, false);
             AccessGuard guard = authenticator.guard(facts, caller, services.workers());
             login = new Login(
-                    guard, guard.store(), caller.id() + " " + authorization, authenticator.tokenEndMillis(caller));
+                    guard,
+                    guard.store(),
+                    caller.id() + " " + authorization,
+                    authenticator.tokenEndMillis(caller, password));
             authenticator.trail().done(facts, caller.id(), "logged in");
         } catch (UnauthorizedException e) {
             authenticator.trail().refused(facts, WRONG, e.principal(), String.valueOf(e.getMessage()));

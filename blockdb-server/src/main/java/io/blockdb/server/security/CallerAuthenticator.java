@@ -4,7 +4,9 @@ import io.blockdb.access.ApiToken;
 import io.blockdb.access.Principal;
 import io.blockdb.access.TokenText;
 import io.blockdb.db.Principals;
+import io.blockdb.db.duty.Duties;
 import io.blockdb.server.config.AuthSettings;
+import io.blockdb.server.config.OidcSettings;
 import io.blockdb.server.node.Node;
 import io.blockdb.settings.SettingValues;
 import java.io.IOException;
@@ -23,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates callers by the credentials in the request: an API token or a session token ({@code Authorization:
- * Bearer}), or a name and password ({@code Authorization: Basic}). Removing a principal or revoking a token takes
+ * Authenticates callers by the credentials in the request: an API token, a session token or one of {@link SingleSignOn}
+ * ({@code Authorization: Bearer}), or a name and password ({@code Authorization: Basic}). Removing a principal or revoking a token takes
  * effect with the next request.
  *
  * <p>Lockouts slow down password guessing. Failed attempts first lock out the principal at the address they came from,
@@ -46,8 +48,8 @@ public final class CallerAuthenticator {
     /** Approximate limit of requests that wait for hashing. Each blocks a thread. */
     private static final int HASHING_QUEUE_MAX = 64;
 
-    /** Maximum length of the header: enough for a name and a password, in UTF-8 and base64. */
-    private static final int HEADER_LENGTH_MAX = 8192;
+    /** Maximum length of the header: enough for a provider's token that lists many groups. */
+    private static final int HEADER_LENGTH_MAX = 32 << 10;
 
     private final SettingValues config;
     private final Node node;
@@ -59,6 +61,7 @@ public final class CallerAuthenticator {
     private final Lockout names;
     private final VerifiedPasswordCache verified = new VerifiedPasswordCache();
     private final Semaphore hashing;
+    private final @Nullable SingleSignOn signOn;
     private final AuditTrail trail = new AuditTrail();
 
     /** A gate that uses one clock for everything. */
@@ -87,6 +90,26 @@ public final class CallerAuthenticator {
         this.sources = new Lockout(SOURCE_FACTOR * failures, first, longest, fading);
         this.names = new Lockout(PRINCIPAL_FACTOR * failures, first, longest, fading);
         this.hashing = new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+        this.signOn = config.get(OidcSettings.ISSUER)
+                .map(issuer -> new SingleSignOn(issuer, config, clock, calendar))
+                .orElse(null);
+    }
+
+    /** Begins to fetch the keys of the sign-on provider, if there is one. */
+    public void start(Duties duties) {
+        if (signOn != null) {
+            signOn.start(duties);
+        }
+    }
+
+    /** The provider of single sign-on; null if there is none, or if it has not answered yet. */
+    public @Nullable OidcProvider provider() {
+        return signOn == null ? null : signOn.provider();
+    }
+
+    /** Whether a secret has the form of an API token or of the provider's tokens. */
+    public boolean isToken(String secret) {
+        return TokenText.parse(secret) != null || (signOn != null && SingleSignOn.isToken(secret));
     }
 
     /**
@@ -106,6 +129,11 @@ public final class CallerAuthenticator {
     /** Whether callers must authenticate. */
     public boolean enabled() {
         return config.get(AuthSettings.ENABLED);
+    }
+
+    /** Whether callers may authenticate with a password. */
+    public boolean acceptsPasswords() {
+        return config.get(AuthSettings.PASSWORDS);
     }
 
     /** PBKDF2 iterations for new passwords. */
@@ -190,11 +218,14 @@ public final class CallerAuthenticator {
                 : header.regionMatches(true, 0, "Bearer ", 0, 7)
                         ? byToken(header.substring(7).strip())
                         : principalIfUnchanged(node.principals(), known.id(), proof.password());
-        return now != null && now.active() ? Caller.of(now, proof) : null;
+        return now != null && now.active() && now.id().equals(known.id()) ? Caller.of(now, proof) : null;
     }
 
-    /** When the API token of a caller expires, in milliseconds since the Unix epoch; {@code Long.MAX_VALUE} if never. */
-    public long tokenEndMillis(Caller caller) throws IOException {
+    /** When the token of a caller expires, in milliseconds since the Unix epoch; {@code Long.MAX_VALUE} if never. */
+    public long tokenEndMillis(Caller caller, String shown) throws IOException {
+        if (signOn != null && caller.proof().token() == null) {
+            return signOn.authenticate(shown, node.principals()).expiresAt().toEpochMilli();
+        }
         String id = caller.proof().token();
         ApiToken token = id == null || id.isEmpty() ? null : node.principals().token(caller.id(), id);
         return token == null || token.expiresAt() == 0 ? Long.MAX_VALUE : token.expiresAt() / 1_000;
@@ -213,6 +244,10 @@ public final class CallerAuthenticator {
             String[] nameAndPassword = basic(shown);
             Principals.Proven proven = byPassword(facts, nameAndPassword[0], nameAndPassword[1]);
             return Caller.of(proven.principal(), new Caller.AuthenticationBasis("", proven.credential(), entries));
+        }
+        if (signOn != null && SingleSignOn.isToken(shown)) {
+            Principal signedOn = signOn.authenticate(shown, node.principals()).principal();
+            return Caller.of(signedOn, new Caller.AuthenticationBasis(null, -1, entries));
         }
         Principal principal = byToken(shown);
         if (principal == null) {
@@ -234,6 +269,13 @@ public final class CallerAuthenticator {
         if (LoginSessions.isToken(shown)) {
             LoginSessions.Session session = sessions.find(shown, clock.instant());
             return session == null ? null : principalIfUnchanged(principals, session.principal(), session.credential());
+        }
+        if (signOn != null && SingleSignOn.isToken(shown)) {
+            try {
+                return signOn.authenticate(shown, principals).principal();
+            } catch (UnauthorizedException e) {
+                return null;
+            }
         }
         TokenText text = TokenText.parse(shown);
         Principals.Proven proven = text == null ? null : principals.byToken(text, micros(calendar.instant()));
@@ -302,6 +344,9 @@ public final class CallerAuthenticator {
     }
 
     private Principals.Proven byPassword(RequestMetadata facts, String name, String password) throws IOException {
+        if (!acceptsPasswords()) {
+            throw new UnauthorizedException("this server accepts no passwords: use single sign-on or an API token");
+        }
         String source = ClientAddressGroups.of(facts.source());
         checkNotLocked(name, source);
         Principals.Proven known = remembered(name, password);

@@ -2,6 +2,7 @@ package io.blockdb.server.security;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Identity;
 import io.blockdb.access.Principal;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Principals;
@@ -60,6 +61,13 @@ public final class GuardedPrincipals {
                 ? node.principals().add(name, grants, author)
                 : node.principals().add(name, grants, password.toCharArray(), authenticator.passwordRounds(), author);
         guard.done("added principal " + added.id() + " " + added.grants());
+        return added;
+    }
+
+    /** As {@link Principals#addSignOn}. */
+    public Principal addSignOn(Identity identity, List<Grant> grants) throws IOException {
+        Principal added = node.principals().addSignOn(identity, grants, guard.confirmAdmin());
+        guard.done("added principal " + added.id() + " " + added.grants() + " for single sign-on");
         return added;
     }
 

@@ -17,6 +17,7 @@ import io.blockdb.ledger.DiskFullException;
 import io.blockdb.server.http.RunningServer.Answer;
 import io.blockdb.server.http.routes.VerifyResource;
 import io.blockdb.server.node.UnavailableException;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -506,11 +507,20 @@ class OpenApiAnswersTest {
                     .id();
         }
         Map<String, String> settings = Map.of(
-                "auth.enabled", "true",
-                "database.backup_dir", directory.resolve("backups").toString(),
-                "auth.password_rounds", "100000",
-                "auth.lockout_failures", "1",
-                "auth.lockout_time", "10m");
+                "auth.enabled",
+                "true",
+                "auth.oidc.issuer",
+                "http://127.0.0.1:" + Ports.reserve(),
+                "auth.oidc.audience",
+                "urn:blockdb",
+                "database.backup_dir",
+                directory.resolve("backups").toString(),
+                "auth.password_rounds",
+                "100000",
+                "auth.lockout_failures",
+                "1",
+                "auth.lockout_time",
+                "10m");
         try (TrialServer server = new TrialServer(path, settings)) {
             asking.of(server.port(), admin);
             people(ada);
@@ -545,6 +555,7 @@ class OpenApiAnswersTest {
     }
 
     private void people(String ada) throws IOException {
+        ask("loginMethods").expect(200);
         Answer login = ask("login").expect(200);
         ask("whoami").expect(200);
         ask("logout").header("Authorization: Bearer " + login.field("token")).expect(200);

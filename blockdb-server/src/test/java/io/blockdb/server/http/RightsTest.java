@@ -84,6 +84,7 @@ class RightsTest {
                             "GET /check"),
                     rows(ALL, "GET /health", "GET /health/live", "GET /health/ready", "GET /membership"),
                     rows(ALL, "GET /cluster/status", "GET /cluster/health", "POST /api/v1/auth/login"),
+                    rows(ALL, "GET /api/v1/auth/methods"),
                     rows(KNOWN, "GET /stats", "GET /metrics", "GET /cluster/balance", "GET /api/v1/auth/whoami"),
                     rows(KNOWN, "GET /api/v1/tables", "GET /api/v1/indexes", "POST /api/v1/auth/logout"),
                     rows(KNOWN, "GET /api/v1/ledger/checkpoint", "GET /api/v1/ledger/checkpoints"),

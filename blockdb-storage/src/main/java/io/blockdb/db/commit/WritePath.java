@@ -181,7 +181,9 @@ public final class WritePath {
             if (state.catalog().of(put.table()).erasable()) {
                 return generateSalt();
             }
-        } else if (operation instanceof Operation.SetPassword || operation instanceof Operation.SetToken) {
+        } else if (operation instanceof Operation.SetPassword
+                || operation instanceof Operation.SetToken
+                || operation instanceof Operation.SetIdentity) {
             return generateSalt();
         } else if (operation instanceof Operation.Delete delete) {
             checkClientTable(delete.table());

@@ -1,6 +1,7 @@
 package io.blockdb.db.rules;
 
 import io.blockdb.access.ApiToken;
+import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
@@ -19,20 +20,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _credentials}: hashes of passwords and tokens. The fields are written in this order:
+ * {@code _credentials}: hashes of passwords and tokens, and accounts of single sign-on. The fields are written in this order:
  *
  * <pre>
  *   ID/password     {"scheme":"pbkdf2-hmac-sha256","rounds":600000,"salt":"…base64…","hash":"…base64…"}
  *   ID/token/TOKEN  {"scheme":"sha256","hash":"…base64…"}
+ *   ID/identity     {"scheme":"oidc","issuer":"https://login.example.org","subject":"248289761001","name":"Ada"}
  * </pre>
  *
  * <p>Every value has a salt, so that it can be erased. A credential is erased before it is replaced, before its token
  * is revoked, and before its principal is removed: in the same batch or an earlier one. So no hash is kept longer than
  * it is used.
  *
- * <p>History: level 1.
+ * <p>History: level 1; identities since level 8.
  */
 public final class CredentialsTable extends SystemTable {
+    /** The level of the rules that identities need. */
+    static final int IDENTITY_LEVEL = 8;
+
+    private static final String IDENTITY = "/identity";
+    private static final String IDENTITY_SCHEME = "oidc";
     private static final String PASSWORD = "/password";
     private static final String PASSWORD_SCHEME = "pbkdf2-hmac-sha256";
     private static final String TOKEN_SCHEME = "sha256";
@@ -46,6 +53,10 @@ public final class CredentialsTable extends SystemTable {
 
     public static byte[] passwordKey(String principal) {
         return (principal + PASSWORD).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    public static byte[] identityKey(String principal) {
+        return (principal + IDENTITY).getBytes(StandardCharsets.US_ASCII);
     }
 
     /** The common prefix of all keys of a principal. No other keys have it. */
@@ -74,6 +85,27 @@ public final class CredentialsTable extends SystemTable {
             out.writeStringField("scheme", TOKEN_SCHEME);
             out.writeStringField("hash", Base64.getEncoder().encodeToString(digest));
         });
+    }
+
+    private static byte[] value(Identity identity) {
+        return SystemTables.json(out -> {
+            out.writeStringField("scheme", IDENTITY_SCHEME);
+            out.writeStringField("issuer", identity.issuer());
+            out.writeStringField("subject", identity.subject());
+            out.writeStringField("name", identity.name());
+        });
+    }
+
+    public static Identity identity(byte[] value) throws CorruptionException {
+        Map<String, String> fields = fields(value, IDENTITY_SCHEME);
+        try {
+            return new Identity(
+                    fields.getOrDefault("issuer", ""),
+                    fields.getOrDefault("subject", ""),
+                    fields.getOrDefault("name", ""));
+        } catch (IllegalArgumentException e) {
+            throw malformed();
+        }
     }
 
     public static PasswordHash password(byte[] value) throws CorruptionException {
@@ -126,6 +158,9 @@ public final class CredentialsTable extends SystemTable {
         if (operation instanceof Operation.SetPassword set) {
             return passwordKey(set.principal());
         }
+        if (operation instanceof Operation.SetIdentity set) {
+            return identityKey(set.principal());
+        }
         return operation instanceof Operation.SetToken set
                 ? PrincipalsTable.tokenKey(set.principal(), set.token())
                 : null;
@@ -133,6 +168,9 @@ public final class CredentialsTable extends SystemTable {
 
     @Override
     byte[] valueOf(SystemOperation question) {
+        if (question.operation() instanceof Operation.SetIdentity set) {
+            return value(set.identity());
+        }
         return question.operation() instanceof Operation.SetPassword set
                 ? value(set.hash())
                 : value(((Operation.SetToken) question.operation()).digest());
@@ -145,6 +183,14 @@ public final class CredentialsTable extends SystemTable {
         } else if (question.operation() instanceof Operation.SetToken set) {
             PrincipalsTable.requireActive(question, set.principal());
             PrincipalsTable.requireActive(question, set.principal(), set.token());
+        } else if (question.operation() instanceof Operation.SetIdentity set) {
+            PrincipalsTable.requireActive(question, set.principal());
+            if (question.rules().batchLevel() < IDENTITY_LEVEL) {
+                throw question.refuse(
+                        Reason.LEVEL_CONFLICT,
+                        "single sign-on needs level " + IDENTITY_LEVEL + " of the rules, which is "
+                                + question.rules().batchLevel());
+            }
         }
         if (question.salt().length != EntryLeaf.SALT_LENGTH) {
             throw question.refuse(Reason.INVALID, "a credential needs a salt");
@@ -200,13 +246,14 @@ public final class CredentialsTable extends SystemTable {
         }
         byte[] key = leaf.key();
         String token = PrincipalsTable.tokenOf(key);
-        if (token == null && !isPassword(key)) {
+        boolean identity = history.level >= IDENTITY_LEVEL && IDENTITY.equals(PrincipalsTable.afterId(key));
+        if (token == null && !identity && !isPassword(key)) {
             return "_credentials: the key names no password or token";
         }
         String id = PrincipalsTable.idIn(key);
         Long before = history.credentials
                 .computeIfAbsent(id, unused -> new HashMap<>())
-                .put(token == null ? PASSWORD : token, sequence);
+                .put(token == null ? PrincipalsTable.afterId(key) : token, sequence);
         ApiToken issued = token == null ? null : history.tokens.get(id + token);
         if (!history.isActive(id) || (token != null && (issued == null || !issued.active()))) {
             return "_credentials: a credential of a principal or token that is not there";

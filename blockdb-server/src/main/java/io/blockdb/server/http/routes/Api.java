@@ -75,7 +75,7 @@ public record Api(
         LedgerResolver targets = new LedgerResolver(ledgers.holders(), forwarder);
         SnapshotRead read = new SnapshotRead(node, ledgers.blocks(), config);
         WriteResource writes = new WriteResource(node, answers, config, timeout);
-        DocsResource docs = new DocsResource();
+        DocsResource docs = new DocsResource(gate::provider);
         List<Route> routes = Stream.of(
                         writes.routes(),
                         new IngestResource(answers, config, timeout, memory).routes(),
@@ -114,7 +114,7 @@ public record Api(
                                 .routes(),
                         new StatsResource(node, monitoring, ledgers.reports()).routes(),
                         new ClusterResource(node, ledgers.members()).routes(),
-                        new AuthResource(gate).routes(),
+                        new AuthResource(gate, config).routes(),
                         new TokenResource(gate, clock).routes(),
                         docs.routes(),
                         more)

@@ -2,9 +2,12 @@ package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Identity;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.db.Commit;
+import io.blockdb.server.config.OidcSettings;
+import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpAuthorizer;
 import io.blockdb.server.http.HttpReplies;
@@ -17,10 +20,12 @@ import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.security.GuardedPrincipals;
+import io.blockdb.server.security.OidcProvider;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,13 +36,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-record AuthResource(CallerAuthenticator gate) {
+record AuthResource(CallerAuthenticator gate, ServerConfig config) {
 
     List<Route> routes() {
         String principals = "/api/v1/auth/principals";
         return List.of(
                 new Route(
                         HandlerType.POST, "/api/v1/auth/login", RouteAccess.OPEN, RequestBodyReader.small(this::login)),
+                new Route(HandlerType.GET, "/api/v1/auth/methods", RouteAccess.OPEN, this::methods),
                 new Route(HandlerType.POST, "/api/v1/auth/logout", RouteAccess.WRITE, this::logout),
                 new Route(HandlerType.GET, "/api/v1/auth/whoami", RouteAccess.READ, this::whoami),
                 new Route(HandlerType.GET, principals, RouteAccess.AUDIT, this::list),
@@ -64,6 +70,24 @@ record AuthResource(CallerAuthenticator gate) {
                     "authentication is off on this server: set auth.enabled = true. To create principals before that,"
                             + " use 'blockdb-cli -d DIR auth' on the machine itself");
         }
+    }
+
+    private void methods(Context ctx) {
+        OidcProvider provider = gate.provider();
+        String issuer = config.get(OidcSettings.ISSUER).orElse(null);
+        HttpReplies.success(ctx, json -> {
+            json.writeBooleanField("passwords", gate.acceptsPasswords());
+            if (issuer != null) {
+                json.writeObjectFieldStart("oidc");
+                json.writeStringField("issuer", issuer);
+                json.writeStringField("client_id", config.get(OidcSettings.CLIENT_ID));
+                json.writeStringField("login_parameters", config.get(OidcSettings.LOGIN_PARAMETERS));
+                json.writeStringField(
+                        "authorization_endpoint", provider == null ? "" : provider.authorizationEndpoint());
+                json.writeStringField("token_endpoint", provider == null ? "" : provider.tokenEndpoint());
+                json.writeEndObject();
+            }
+        });
     }
 
     private void login(Context ctx) throws IOException {
@@ -137,18 +161,32 @@ record AuthResource(CallerAuthenticator gate) {
 
     private void add(Context ctx) throws IOException {
         checkEnabled(gate);
-        JsonBody body = HttpArguments.body(ctx, "name", "role", "table", "password");
+        JsonBody body = HttpArguments.body(ctx, "name", "role", "table", "password", "subject", "issuer");
         String name = body.requiredText("name");
         String role = body.text("role");
         List<Grant> grants = role == null ? List.of() : List.of(grant(role, body.text("table")));
         if (role == null && body.text("table") != null) {
             throw HttpProblem.invalid("table needs a role: it limits the role to that table");
         }
-        Principal added = HttpArguments.guard(ctx).principals().add(name, grants, body.text("password"));
+        GuardedPrincipals principals = HttpArguments.guard(ctx).principals();
+        Principal added = body.text("subject") == null && body.text("issuer") == null
+                ? principals.add(name, grants, body.text("password"))
+                : principals.addSignOn(identity(name, body), grants);
         HttpReplies.success(ctx.status(201), json -> {
             json.writeFieldName("principal");
             principal(json, added);
         });
+    }
+
+    private Identity identity(String name, JsonBody body) {
+        if (body.text("password") != null) {
+            throw HttpProblem.invalid("give a password or a subject, not both");
+        }
+        String issuer = Optional.ofNullable(body.text("issuer"))
+                .or(() -> config.get(OidcSettings.ISSUER))
+                .orElseThrow(
+                        () -> HttpProblem.invalid("this server has no auth.oidc.issuer: set it, or name the issuer"));
+        return new Identity(issuer, body.requiredText("subject"), name);
     }
 
     private static Grant grant(String role, @Nullable String table) {

@@ -7,12 +7,16 @@ import io.blockdb.server.http.QueryParameters;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.StaticFile;
+import io.blockdb.server.security.OidcProvider;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the pages for people, the API's description in OpenAPI, and at the root a way to them. The pages
@@ -25,6 +29,11 @@ final class DocsResource {
     private final StaticFile docs = StaticFile.read("docs/docs.html", StaticFile.HTML);
     private final StaticFolder parts = new StaticFolder("docs");
     private final StaticFolder console = new StaticFolder("console");
+    private final Supplier<@Nullable OidcProvider> signOn;
+
+    DocsResource(Supplier<@Nullable OidcProvider> signOn) {
+        this.signOn = signOn;
+    }
 
     /** The query parameters that the description lists. */
     QueryParameters parameters() {
@@ -40,11 +49,23 @@ final class DocsResource {
                 new Route(HandlerType.GET, "/", RouteAccess.OPEN, DocsResource::start),
                 new Route(HandlerType.GET, "/openapi.json", RouteAccess.OPEN, description::answer),
                 new Route(HandlerType.GET, "/docs", RouteAccess.OPEN, docs::answer),
-                new Route(HandlerType.GET, "/console", RouteAccess.OPEN, console::index),
+                new Route(HandlerType.GET, "/console", RouteAccess.OPEN, this::console),
                 new Route(HandlerType.GET, "/ledger", RouteAccess.OPEN, console::index),
                 new Route(HandlerType.GET, "/check", RouteAccess.OPEN, CheckPage::answer),
                 new Route(HandlerType.GET, "/docs/{file}", RouteAccess.OPEN, parts::answer),
                 new Route(HandlerType.GET, "/console/<file>", RouteAccess.OPEN, console::answer));
+    }
+
+    /** The console may also call the provider of single sign-on, to get its token. */
+    private void console(Context ctx) {
+        console.index(ctx);
+        OidcProvider provider = signOn.get();
+        if (provider != null && !provider.tokenEndpoint().isEmpty()) {
+            URI endpoint = URI.create(provider.tokenEndpoint());
+            ctx.header(
+                    "Content-Security-Policy",
+                    StaticFile.policyCalling(endpoint.getScheme() + "://" + endpoint.getRawAuthority()));
+        }
     }
 
     /** The links are relative, so that they also work behind a proxy that adds a path prefix. */

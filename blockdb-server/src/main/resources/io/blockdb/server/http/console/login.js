@@ -3,14 +3,28 @@
 import { html, nothing } from "./lit/lit-html.js";
 import { notice, submitted } from "./parts.js";
 import { logIn, logInWithBrowser } from "./server.js";
+import { beginSignOn, finishSignOn, loginMethods } from "./sign-on.js";
 import { explained } from "./text.js";
+
+/** Why the login at the provider has failed. That login ends before the console shows its first page. */
+let signOnRefusal = await finishSignOn().then(() => "", explained);
 
 /**
  * @param {() => void} redraw
  * @param {() => void} done is called after the login
  */
 export function loginView(redraw, done) {
-  let refusal = "";
+  let [passwords, company] = [true, false];
+  loginMethods().then(
+    (methods) => {
+      [passwords, company] = [methods.passwords, Boolean(methods.oidc?.client_id)];
+      redraw();
+    },
+    // A login with a password then reports what is wrong with the server.
+    () => undefined,
+  );
+  let refusal = signOnRefusal;
+  signOnRefusal = "";
   let waiting = false;
   const attempt = async (/** @type {() => Promise<void>} */ enter) => {
     if (waiting) {
@@ -24,15 +38,23 @@ export function loginView(redraw, done) {
     });
   };
   const submit = submitted((field) => attempt(() => logIn(field("username"), field("password"))));
-  return () => html`<form class="card login" @submit=${submit}>
-    <h1 tabindex="-1">Log in</h1>
-    <p class="soft">The administrator of this database gives you a name and a password.</p>
+  const signOn = () =>
+    beginSignOn().catch((error) => {
+      refusal = explained(error);
+      redraw();
+    });
+  const byPassword = () => html`<p class="soft">The administrator of this database gives you a name and a password.</p>
     <label>
       Name <input name="username" autocomplete="username" autocapitalize="none" spellcheck="false" required autofocus />
     </label>
     <label>Password <input name="password" type="password" autocomplete="current-password" required /></label>
-    ${refusal ? notice("bad", refusal) : nothing}
     <button class="send" aria-disabled=${waiting}>${waiting ? html`<span class="spinner"></span>` : nothing}Log in</button>
-    <button type="button" class="plain" @click=${() => attempt(logInWithBrowser)}>Use the browser’s password</button>
+    <button type="button" class="plain" @click=${() => attempt(logInWithBrowser)}>Use the browser’s password</button>`;
+  return () => html`<form class="card login" @submit=${submit}>
+    <h1 tabindex="-1">Log in</h1>
+    ${refusal ? notice("bad", refusal) : nothing}
+    ${company ? html`<button type="button" class="send" @click=${signOn}>Log in with your company’s account</button>` : nothing}
+    ${passwords ? byPassword() : nothing}
+    ${passwords || company ? nothing : notice("warn", "This server offers neither passwords nor single sign-on.")}
   </form>`;
 }

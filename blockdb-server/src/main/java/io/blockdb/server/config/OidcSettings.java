@@ -1,0 +1,49 @@
+package io.blockdb.server.config;
+
+import static io.blockdb.settings.SettingTypes.ANY_TEXT;
+import static io.blockdb.settings.SettingTypes.orNone;
+import static io.blockdb.settings.SettingTypes.text;
+
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingTable;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** The table {@code [auth.oidc]} of the settings. */
+public final class OidcSettings {
+    private static final Pattern LOOPBACK = Pattern.compile("localhost|\\[::1]|127(\\.\\d{1,3}){3}");
+
+    static final SettingTable TABLE =
+            new SettingTable("auth.oidc", "Single sign-on with OpenID Connect. See docs/sign-on.md.");
+
+    public static final Setting<Optional<String>> ISSUER = TABLE.declare(
+                    "issuer",
+                    orNone(text("an address with https://, or with http:// on loopback", OidcSettings::isSecure)),
+                    "")
+            .help("The provider, exactly as the claim iss of its tokens names it. \"\" switches sign-on off.");
+    public static final Setting<String> AUDIENCE = TABLE.declare("audience", ANY_TEXT, "")
+            .help("The claim aud that the provider gives access tokens for this database.");
+    public static final Setting<String> CLIENT_ID = TABLE.declare("client_id", ANY_TEXT, "")
+            .help("The console's id as a public client of the provider. With \"\" the console offers no sign-on.");
+    public static final Setting<String> LOGIN_PARAMETERS = TABLE.declare("login_parameters", ANY_TEXT, "scope=openid")
+            .help("What the console sends to get a token for the audience, as the query of an address.");
+
+    private OidcSettings() {}
+
+    /** Whether an address uses TLS, or stays on this machine. */
+    public static boolean isSecure(String address) {
+        try {
+            URI uri = new URI(address);
+            String host = uri.getHost();
+            return host != null
+                    && uri.getUserInfo() == null
+                    && ("https".equals(uri.getScheme())
+                            || ("http".equals(uri.getScheme())
+                                    && LOOPBACK.matcher(host).matches()));
+        } catch (URISyntaxException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package io.blockdb.server.security;
+
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.util.DefaultResourceRetriever;
+import com.nimbusds.jose.util.JSONObjectUtils;
+import io.blockdb.server.config.OidcSettings;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.net.URL;
+import java.text.ParseException;
+import java.util.Map;
+
+/**
+ * What a provider of OpenID Connect publishes about itself.
+ *
+ * @param authorizationEndpoint where a browser logs in; empty if the provider serves only programs
+ * @param tokenEndpoint where the browser gets its token; empty likewise
+ * @param keys the public keys that sign its tokens
+ */
+public record OidcProvider(String authorizationEndpoint, String tokenEndpoint, JWKSet keys) {
+    private static final int TIMEOUT_MILLIS = 10_000;
+    private static final int BYTES_MAX = 1 << 20;
+
+    /** Reads the discovery document and the keys of an issuer. */
+    static OidcProvider fetch(String issuer) throws IOException {
+        String discovery = issuer.replaceFirst("/$", "") + "/.well-known/openid-configuration";
+        try {
+            Map<String, Object> document = read(discovery);
+            if (!issuer.equals(document.get("issuer"))) {
+                throw new IOException("auth.oidc.issuer is '" + issuer + "', but the provider calls itself '"
+                        + document.get("issuer") + "': the two must be equal");
+            }
+            String keysAddress = address(document, "jwks_uri");
+            JWKSet keys = keysAddress.isEmpty()
+                    ? new JWKSet()
+                    : JWKSet.parse(read(keysAddress)).toPublicJWKSet();
+            if (keys.isEmpty()) {
+                throw new IOException(discovery + " leads to no public key");
+            }
+            return new OidcProvider(
+                    address(document, "authorization_endpoint"), address(document, "token_endpoint"), keys);
+        } catch (ParseException e) {
+            throw new IOException(issuer + " does not answer as OpenID Connect demands: " + e.getMessage(), e);
+        }
+    }
+
+    private static String address(Map<String, Object> document, String name) throws IOException, ParseException {
+        String address = JSONObjectUtils.getString(document, name);
+        if (address != null && !OidcSettings.isSecure(address)) {
+            throw new IOException("the provider's " + name + " must use https://, but is " + address);
+        }
+        return address == null ? "" : address;
+    }
+
+    private static Map<String, Object> read(String address) throws IOException, ParseException {
+        DefaultResourceRetriever retriever = new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, BYTES_MAX) {
+            /** A redirect could lead to an address that was not checked. */
+            @Override
+            protected HttpURLConnection openHTTPConnection(URL url) throws IOException {
+                HttpURLConnection connection = super.openHTTPConnection(url);
+                connection.setInstanceFollowRedirects(false);
+                return connection;
+            }
+        };
+        try {
+            return JSONObjectUtils.parse(
+                    retriever.retrieveResource(URI.create(address).toURL()).getContent());
+        } catch (IOException e) {
+            throw new IOException(address + " cannot be read: " + e, e);
+        }
+    }
+}

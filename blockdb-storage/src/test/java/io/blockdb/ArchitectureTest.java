@@ -60,6 +60,7 @@ class ArchitectureTest extends ModuleRules {
             "open",
             "proved",
             "search",
+            "diff",
             "commit",
             "assembly");
 

@@ -2,6 +2,7 @@ package io.blockdb.base;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Arrays;
 
 /**
  * Iterates over the entries of an index structure in order: by ascending key (unsigned bytes), and for equal keys by
@@ -47,6 +48,11 @@ public interface EntryCursor extends Closeable {
      */
     default EntryCursor source() {
         return this;
+    }
+
+    /** A copy of the key. */
+    default byte[] key() {
+        return Arrays.copyOfRange(keyArray(), keyOffset(), keyOffset() + keyLength());
     }
 
     /** The array that holds the key, at {@link #keyOffset} for {@link #keyLength} bytes. */

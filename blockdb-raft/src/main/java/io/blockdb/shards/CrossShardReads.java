@@ -5,6 +5,8 @@ import io.blockdb.base.TimeText;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
+import io.blockdb.db.DiffPage;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.LockedException;
 import io.blockdb.db.Operation;
@@ -17,6 +19,8 @@ import io.blockdb.db.TableSize;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DatedCut;
+import io.blockdb.service.ReadPoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -283,7 +287,41 @@ public final class CrossShardReads {
 
     /** As {@link Snapshot#search(Query, Runnable)}. The limit of entries to read holds for each shard. */
     public CrossShardSearch.Page search(Query query, Cut cut, Runnable goingOn) throws IOException {
-        return CrossShardSearch.run(router, query, cut, goingOn);
+        return CrossShardSearch.run(router, query, cut, null, goingOn);
+    }
+
+    /** As {@link #search}, but hides only what had expired at a time in the past. */
+    CrossShardSearch.Page searchAsOf(Query query, Cut cut, long micros) throws IOException {
+        return CrossShardSearch.run(router, query, cut, micros, () -> {});
+    }
+
+    DiffPage diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
+        return new CrossShardDiff(router, from, to).run(query);
+    }
+
+    /** The time of the newest block of a cut. */
+    long time(Cut cut) throws IOException {
+        return Collections.max(router.each(router.all(), shard -> router.read(shard, source -> source.time(cut))));
+    }
+
+    long now() {
+        return coordinator.now();
+    }
+
+    /** The cut of a moment. */
+    Cut cutOf(ReadPoint at) throws IOException {
+        Cut cut = at.cut();
+        Long micros = at.micros();
+        ReadPoint.Keys keys = at.keys();
+        int shards = router.layout().count();
+        if (cut == null) {
+            return micros != null ? cutAt(micros) : keys == null ? cut() : cutOf(keys.table(), keys.list());
+        }
+        if (cut.heights().size() != shards) {
+            throw new IllegalArgumentException("a cut of this cluster has " + shards + " heights, but '" + cut
+                    + "' has " + cut.heights().size());
+        }
+        return cut;
     }
 
     /**

@@ -4,6 +4,7 @@ import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DatedCut;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
@@ -114,8 +115,12 @@ public final class CrossShardSearch {
 
     private CrossShardSearch() {}
 
-    /** @param goingOn cannot reach the search of another member */
-    static Page run(ShardRouter router, Query query, Cut cut, Runnable goingOn) throws IOException {
+    /**
+     * @param time decides what has expired; null for now
+     * @param goingOn cannot reach the search of another member
+     */
+    static Page run(ShardRouter router, Query query, Cut cut, @Nullable Long time, Runnable goingOn)
+            throws IOException {
         byte[] after = query.after();
         boolean ordered = !query.order().isBlank() || query.isGrouped();
         int first = after == null || ordered ? 0 : after.length < 2 ? -1 : after[0];
@@ -127,7 +132,12 @@ public final class CrossShardSearch {
                     byte[] start = ordered || after == null
                             ? after
                             : shard == first ? Arrays.copyOfRange(after, 1, after.length) : null;
-                    Answer answer = router.read(shard, source -> ask(source, query, start, cut, goingOn));
+                    Answer answer = router.read(
+                            shard,
+                            source -> time == null
+                                    ? ask(source, query, start, cut, goingOn)
+                                    : source.inquireAsOf(
+                                            Source.ExtendedQuery.of(query), start, new DatedCut(cut, time)));
                     return ordered ? answer : inShard(shard, answer);
                 });
         Hits rest =

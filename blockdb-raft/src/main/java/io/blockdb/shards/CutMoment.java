@@ -2,13 +2,17 @@ package io.blockdb.shards;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockInfo;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
+import io.blockdb.db.diff.LargeValues;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DatedCut;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
@@ -24,16 +28,28 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * All shards at a cut.
  *
  * @param first shard 0, which knows the names of the authors
- * @param values as {@link ReadPoint#values}
+ * @param at what was asked for
+ * @param taken when it was asked for
  */
-record CutMoment(CrossShardReads reads, Replica first, Cut cut, IntConsumer values) implements Moment {
+record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, long taken) implements Moment {
+    static CutMoment of(CrossShardReads reads, Replica first, ReadPoint at) throws IOException {
+        Cut cut = at.cut() == null && at.micros() != null ? existing(() -> reads.cutOf(at)) : reads.cutOf(at);
+        return new CutMoment(reads, first, cut, at, reads.now());
+    }
+
+    /** The time that the cut stands for. */
+    private long time() throws IOException {
+        Long micros = at.micros();
+        return micros != null ? Math.max(0, micros) : at.isPresent() ? taken : existing(() -> reads.time(cut));
+    }
+
     /** Makes a read at a cut that a client has chosen. */
     static <T> T existing(Task<T> read) throws IOException {
         try {
@@ -68,7 +84,7 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, IntConsumer valu
 
     private Entry entry(TableName table, ShardRow row, @Nullable BlockInfo block, EntryDetail detail)
             throws IOException {
-        values.accept(row.leftOut());
+        at.values().accept(row.leftOut());
         return entry(reads, first, reads.revision(table, row), block, detail);
     }
 
@@ -87,7 +103,8 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, IntConsumer valu
     @Override
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         TableName checked = ofClients(table);
-        CrossShardReads.LocatedRow found = existing(() -> Optional.ofNullable(reads.find(checked, key, cut)))
+        CrossShardReads.LocatedRow found = existing(() -> Optional.ofNullable(
+                        at.sinceExpired() ? reads.findAsOf(checked, key, cut, time()) : reads.find(checked, key, cut)))
                 .orElse(null);
         return found == null ? null : entry(table, found.row(), found.block(), detail);
     }
@@ -99,7 +116,8 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, IntConsumer valu
                 scan.range(),
                 scan.reverse(),
                 scan.detail() == EntryDetail.KEY,
-                scan.expired());
+                scan.expired() || at.sinceExpired());
+        long hiddenUntil = at.sinceExpired() && !scan.expired() ? time() : 0;
         MergedRows rows = existing(() -> reads.list(spec, scan.expected(), cut));
         return new ScanCursor() {
             private @Nullable ShardRow row;
@@ -107,11 +125,18 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, IntConsumer valu
             @Override
             public boolean next() throws IOException {
                 // A row is taken only when the next one is wanted, because that may fetch another page.
-                if (row != null) {
-                    rows.next();
-                }
-                row = rows.peek();
+                do {
+                    if (row != null) {
+                        rows.next();
+                    }
+                    row = rows.peek();
+                } while (row != null && hiddenUntil > 0 && hadExpired(row));
                 return row != null;
+            }
+
+            private boolean hadExpired(ShardRow listed) throws IOException {
+                long expiresAt = reads.revision(scan.table(), listed).expiresAt();
+                return expiresAt != 0 && expiresAt <= hiddenUntil;
             }
 
             @Override
@@ -145,7 +170,8 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, IntConsumer valu
     @Override
     public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
         TableName table = ofClients(query.table());
-        CrossShardSearch.Page found = reads.search(query, cut, goingOn);
+        CrossShardSearch.Page found =
+                at.sinceExpired() ? reads.searchAsOf(query, cut, time()) : reads.search(query, cut, goingOn);
         List<SearchResultPage.Hit> hits = found.hits().stream()
                 .map(hit -> new SearchResultPage.Hit(
                         hit.row().key(),
@@ -169,6 +195,27 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, IntConsumer valu
                     Entry.Author.of(past.origin().author(), first)));
         }
         return new History(revisions, page.next());
+    }
+
+    @Override
+    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
+        TableName table = ofClients(query.table());
+        CutMoment earlier = from == null ? null : from.isPresent() && at.isPresent() ? this : of(reads, first, from);
+        DatedCut start = earlier == null ? null : new DatedCut(earlier.cut, earlier.time());
+        DatedCut end = new DatedCut(cut, time());
+        LargeValues.Loader values = (key, value) -> entry(
+                        table,
+                        new ShardRow(key, value.sequence(), null, value.length(), 0, -1),
+                        null,
+                        EntryDetail.VALUE)
+                .revision();
+        return DiffResult.read(
+                start,
+                end,
+                query,
+                first,
+                named,
+                asked -> LargeValues.load(reads.diff(start, end, asked), asked, values));
     }
 
     @Override

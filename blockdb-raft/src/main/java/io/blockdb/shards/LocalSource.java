@@ -3,6 +3,8 @@ package io.blockdb.shards;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
+import io.blockdb.db.DiffPage;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Footprint;
 import io.blockdb.db.HistoryPage;
 import io.blockdb.db.Hits;
@@ -13,7 +15,9 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
+import io.blockdb.db.diff.DiffBound;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DatedCut;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.LocalStore;
 import java.io.IOException;
@@ -60,6 +64,13 @@ record LocalSource(LocalParticipant replica) implements Source {
         Snapshot of(byte[] key) {
             return late.getOrDefault(key, base);
         }
+
+        /** With the entries that have expired since a time. */
+        Moment asOf(long time) {
+            NavigableMap<byte[], Snapshot> dated = new TreeMap<>(late);
+            dated.replaceAll((key, after) -> after.dated(time).withSinceExpired());
+            return new Moment(base.dated(time).withSinceExpired(), dated, lateTables);
+        }
     }
 
     /** Ends a read before it takes a large value into memory. */
@@ -76,6 +87,10 @@ record LocalSource(LocalParticipant replica) implements Source {
 
     private BlockDb database() {
         return replica.database();
+    }
+
+    private Moment moment(TableName table, KeyRange range, @Nullable Cut cut) throws IOException {
+        return moment(table, new Footprint().addRead(table, range), cut);
     }
 
     private Moment moment(TableName table, Footprint read, @Nullable Cut cut) throws IOException {
@@ -239,7 +254,7 @@ record LocalSource(LocalParticipant replica) implements Source {
     @Override
     public Page list(ShardScanSpec spec, int limit, @Nullable Cut cut) throws IOException {
         TableName table = spec.table();
-        Moment moment = moment(table, new Footprint().addRead(table, spec.range()), cut);
+        Moment moment = moment(table, spec.range(), cut);
         UnaryOperator<Snapshot> seen = spec.expired() ? Snapshot::withExpired : UnaryOperator.identity();
         Deque<byte[]> late = new ArrayDeque<>(moment.late.keySet().stream()
                 .filter(spec.range()::contains)
@@ -278,7 +293,22 @@ record LocalSource(LocalParticipant replica) implements Source {
 
     CrossShardSearch.Answer inquire(Query query, byte @Nullable [] after, Cut cut, Runnable goingOn)
             throws IOException {
-        Moment moment = moment(query.table(), new Footprint().addRead(query.table(), KeyRange.all()), cut);
+        return inquire(query, after, moment(query.table(), KeyRange.all(), cut), goingOn);
+    }
+
+    @Override
+    public CrossShardSearch.Answer inquireAsOf(ExtendedQuery inquiry, byte @Nullable [] after, DatedCut at)
+            throws IOException {
+        Query query = inquiry.query();
+        return inquire(
+                query,
+                after,
+                moment(query.table(), KeyRange.all(), at.cut()).asOf(at.time()),
+                new Deadline(Shards.READ_PATIENCE));
+    }
+
+    private static CrossShardSearch.Answer inquire(
+            Query query, byte @Nullable [] after, Moment moment, Runnable goingOn) throws IOException {
         if (query.isCounting() || query.isGrouped()) {
             Hits all = moment.base.search(query.after(query.isGrouped() ? after : null), goingOn, moment.late);
             return CrossShardSearch.Answer.of(List.of(), all.next(), all);
@@ -343,5 +373,21 @@ record LocalSource(LocalParticipant replica) implements Source {
                     table, sizes ? TableSize.of(database(), table.name()) : new TableSize(0, false)));
         }
         return tables;
+    }
+
+    @Override
+    public long time(Cut cut) throws IOException {
+        return database().block(snapshot(cut).height()).timestamp();
+    }
+
+    @Override
+    public DiffPage diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
+        return snapshot(to.cut())
+                .diff(from == null ? DiffBound.BEGINNING : bound(from, query), bound(to, query), query);
+    }
+
+    private DiffBound bound(DatedCut at, DiffQuery query) throws IOException {
+        Moment moment = moment(query.table(), query.range(), at.cut());
+        return moment.base.dated(at.time()).bound(moment.late);
     }
 }

@@ -77,7 +77,7 @@ public final class ShardedStore implements HostedStore {
                     return readHere(all, shard, keys, at);
                 }
             }
-            return all.start(() -> new CutMoment(all.reads(), first(), cut(all, at), at.values()));
+            return all.start(() -> CutMoment.of(all.reads(), first(), at));
         });
     }
 
@@ -96,23 +96,6 @@ public final class ShardedStore implements HostedStore {
                     () -> all.awaitWritten(shard, key.table(), key.list().get(0))));
         }
         return current.thenCompose(now -> Task.now(() -> new LocalStore(replica).moment(at)));
-    }
-
-    private static Cut cut(Shards all, ReadPoint at) throws IOException {
-        Cut cut = at.cut();
-        Long micros = at.micros();
-        ReadPoint.Keys keys = at.keys();
-        if (cut != null && cut.heights().size() != all.layout().count()) {
-            throw new IllegalArgumentException(
-                    "a cut of this cluster has " + all.layout().count() + " heights, but '" + cut + "' has "
-                            + cut.heights().size());
-        }
-        if (micros != null) {
-            return CutMoment.existing(() -> all.reads().cutAt(micros));
-        }
-        return cut != null
-                ? cut
-                : keys == null ? all.reads().cut() : all.reads().cutOf(keys.table(), keys.list());
     }
 
     @Override

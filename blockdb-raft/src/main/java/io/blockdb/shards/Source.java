@@ -2,11 +2,14 @@ package io.blockdb.shards;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockInfo;
+import io.blockdb.db.DiffPage;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.HistoryPage;
 import io.blockdb.db.Query;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Snapshot;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DatedCut;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -125,4 +128,13 @@ interface Source {
     CrossShardSearch.Answer inquire(ExtendedQuery inquiry, byte @Nullable [] after, Cut cut) throws IOException;
 
     List<CrossShardReads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException;
+
+    /** The time of this shard's newest block in a cut. */
+    long time(Cut cut) throws IOException;
+
+    /** As {@link #inquire}, with the entries that have expired since. */
+    CrossShardSearch.Answer inquireAsOf(ExtendedQuery inquiry, byte @Nullable [] after, DatedCut at) throws IOException;
+
+    /** A page of changes, without large values. */
+    DiffPage diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
 }

@@ -43,7 +43,7 @@ final class ThreeShards implements AutoCloseable {
     static final TableName TABLE = TableName.of("accounts");
     static final int COUNT = 3;
 
-    private static final Options OPTIONS = Options.defaults()
+    static final Options OPTIONS = Options.defaults()
             .withSegmentSize(1 << 20)
             .withMemtableSizeLimit(1 << 20)
             .withDiskReserve(0)
@@ -57,6 +57,7 @@ final class ThreeShards implements AutoCloseable {
     final CrossShardReads reads = new CrossShardReads(router, coordinator);
 
     private final Path root;
+    private final Options options;
     private final BlockDb[] ledgers = new BlockDb[COUNT];
 
     /** Delivers, repeats, holds back or drops a call such as {@code prepare 1}. */
@@ -65,6 +66,11 @@ final class ThreeShards implements AutoCloseable {
     }
 
     ThreeShards(Path root) throws IOException {
+        this(root, OPTIONS);
+    }
+
+    ThreeShards(Path root, Options options) throws IOException {
+        this.options = options;
         this.root = root;
         open();
         List<VerifierKey> keys = new ArrayList<>();
@@ -80,7 +86,7 @@ final class ThreeShards implements AutoCloseable {
 
     private void open() throws IOException {
         for (int shard = 0; shard < COUNT; shard++) {
-            ledgers[shard] = BlockDb.open(root.resolve("shard" + shard), OPTIONS);
+            ledgers[shard] = BlockDb.open(root.resolve("shard" + shard), options);
         }
     }
 
@@ -94,14 +100,14 @@ final class ThreeShards implements AutoCloseable {
     void move(int shard) throws IOException {
         Path target = root.resolve("moved" + shard);
         try (BlockDb old = ledgers[shard];
-                BlockDb copy = BlockDb.openMember(target, OPTIONS);
+                BlockDb copy = BlockDb.openMember(target, options);
                 LedgerCursor blocks = old.engine().blocksFrom(0)) {
             for (LedgerBlock block; (block = blocks.next()) != null; ) {
                 copy.engine().appendVerified(block);
                 copy.engine().publish(block.position());
             }
         }
-        ledgers[shard] = BlockDb.open(target, OPTIONS);
+        ledgers[shard] = BlockDb.open(target, options);
     }
 
     BlockDb ledger(int shard) {

@@ -319,7 +319,13 @@ public final class Query {
                         entry);
     }
 
-    ParsedQuery criteria() {
+    /**
+     * The parsed form.
+     *
+     * @hidden
+     */
+    @Internal
+    public ParsedQuery criteria() {
         boolean grouped = isGrouped();
         return new ParsedQuery(
                 table,

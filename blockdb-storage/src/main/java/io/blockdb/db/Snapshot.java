@@ -2,6 +2,9 @@ package io.blockdb.db;
 
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
+import io.blockdb.db.diff.DiffBound;
+import io.blockdb.db.diff.DiffExecution;
+import io.blockdb.db.diff.LargeValues;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.search.FieldIndexes;
@@ -14,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -26,22 +30,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Snapshot {
     private final ReadView view;
-    private final long height;
+    private final ReadViewFactory.Moment moment;
     private final FieldIndexes indexes;
 
     Snapshot(ReadViewFactory.Moment moment, FieldIndexes indexes) {
-        this(moment.view(), moment.height(), indexes);
-    }
 
-    private Snapshot(ReadView view, long height, FieldIndexes indexes) {
         this.indexes = indexes;
-        this.view = view;
-        this.height = height;
+        this.view = moment.view();
+        this.moment = moment;
     }
 
     /** Height of the newest visible block, or -1 if there is none. */
     public long height() {
-        return height;
+        return moment.height();
     }
 
     /** Number of visible entries. They are the ones with a lower sequence. */
@@ -179,11 +180,75 @@ public final class Snapshot {
      *     a time
      */
     public Snapshot announcing(IntConsumer announced) {
-        return new Snapshot(view.announcing(announced), height, indexes);
+        return with(view.announcing(announced));
     }
 
     /** The same snapshot with expired entries visible. */
     public Snapshot withExpired() {
-        return new Snapshot(view.withExpired(), height, indexes);
+        return with(view.withExpired());
+    }
+
+    /**
+     * The same snapshot with the entries that have expired since its moment. That is the time that it was asked for, or else that
+     * of its newest block.
+     */
+    public Snapshot withSinceExpired() {
+        return with(view.at(view.entries(), moment.time()));
+    }
+
+    private Snapshot with(ReadView other) {
+        return new Snapshot(moment.with(other, moment.time()), indexes);
+    }
+
+    /**
+     * The same entries, as the moment of another time.
+     *
+     * @hidden
+     */
+    @Internal
+    public Snapshot dated(long micros) {
+        return new Snapshot(moment.with(view, micros), indexes);
+    }
+
+    /**
+     * A page of what has happened to the records of a table after an earlier snapshot, up to this one. Both count {@linkplain
+     * #withSinceExpired as they were}.
+     *
+     * @param from null to begin before the first entry
+     * @throws IllegalArgumentException if it is later than this one, or of another database
+     */
+    public DiffPage diff(@Nullable Snapshot from, DiffQuery query) throws IOException {
+        if (from != null && !from.view.state().equals(view.state())) {
+            throw new IllegalArgumentException("the two snapshots are not of the same open database");
+        }
+        DiffPage page = diff(from == null ? DiffBound.BEGINNING : from.bound(Map.of()), bound(Map.of()), query);
+        return LargeValues.load(
+                page,
+                query,
+                (key, value) ->
+                        Objects.requireNonNull(view.at(value.sequence() + 1, 0).find(query.table(), key)));
+    }
+
+    /**
+     * A page of changes in the ledger of this snapshot, without large values.
+     *
+     * @hidden
+     */
+    @Internal
+    public DiffPage diff(DiffBound from, DiffBound to, DiffQuery query) throws IOException {
+        return new DiffExecution(view, moment.blocks(), query, from, to).run();
+    }
+
+    /**
+     * This snapshot as an end of a period.
+     *
+     * @param replaced keys that count as they are in other snapshots
+     * @hidden
+     */
+    @Internal
+    public DiffBound bound(Map<byte[], Snapshot> replaced) {
+        NavigableMap<byte[], Long> late = new TreeMap<>(Arrays::compareUnsigned);
+        replaced.forEach((key, other) -> late.put(key, other.sequence()));
+        return new DiffBound(sequence(), moment.time(), late);
     }
 }

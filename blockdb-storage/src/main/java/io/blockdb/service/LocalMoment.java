@@ -3,6 +3,7 @@ package io.blockdb.service;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.HistoryPage;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Hold;
@@ -14,10 +15,11 @@ import io.blockdb.db.TableSize;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A snapshot of one ledger in this process. */
-record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Moment {
+record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPresent) implements Moment {
     /** A revision of a database with as much as was asked for. */
     static Entry entry(Replica replica, BlockDb db, Revision revision, EntryDetail detail) throws IOException {
         long sequence = revision.sequence();
@@ -125,5 +127,32 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Mo
     @Override
     public List<Hold> holds() throws IOException {
         return snapshot.holds();
+    }
+
+    @Override
+    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
+        Snapshot start = from == null ? null : start(from);
+        return DiffResult.read(
+                start == null ? null : dated(start),
+                dated(snapshot),
+                query,
+                replica,
+                named,
+                asked -> snapshot.diff(start, asked));
+    }
+
+    private @Nullable Snapshot start(ReadPoint from) throws IOException {
+        Long micros = from.micros();
+        if (from.cut() == null
+                && micros != null
+                && (snapshot.height() < 0 || micros < db.block(0).timestamp())) {
+            return null;
+        }
+        return from.isPresent() && isPresent ? snapshot : LocalStore.snapshot(db, from);
+    }
+
+    private static DatedCut dated(Snapshot snapshot) {
+        return new DatedCut(
+                new Cut(List.of(snapshot.height())), snapshot.withSinceExpired().timeMicros());
     }
 }

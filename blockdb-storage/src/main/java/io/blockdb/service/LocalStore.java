@@ -69,6 +69,10 @@ public final class LocalStore implements HostedStore {
     /** A moment of what the ledger has now. It does not wait for the cluster. */
     public Moment moment(ReadPoint at) throws IOException {
         BlockDb db = replica.database();
+        return new LocalMoment(replica, db, snapshot(db, at).announcing(at.values()), at.isPresent());
+    }
+
+    static Snapshot snapshot(BlockDb db, ReadPoint at) throws IOException {
         Cut cut = at.cut();
         Long micros = at.micros();
         if (cut != null && cut.heights().size() != 1) {
@@ -79,7 +83,8 @@ public final class LocalStore implements HostedStore {
             Snapshot snapshot = cut != null
                     ? db.snapshotAt(cut.height(0))
                     : micros != null ? db.snapshotAtTime(micros) : db.snapshot();
-            return new LocalMoment(replica, db, snapshot.announcing(at.values()));
+            Snapshot dated = micros == null ? snapshot : snapshot.dated(micros);
+            return at.sinceExpired() ? dated.withSinceExpired() : dated;
         } catch (IllegalArgumentException e) {
             throw new NoSuchMomentException(e);
         }

@@ -1,6 +1,7 @@
 package io.blockdb.service;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
@@ -12,6 +13,7 @@ import io.blockdb.db.TableSize;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +74,20 @@ public interface Moment {
 
     /** As {@link Snapshot#history(TableName, byte[], long, int, long)}, with blocks and authors. */
     History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException;
+
+    /**
+     * A page of what has happened to the records of a table after an earlier moment, up to this one. An author of the query may
+     * also be the name of a principal.
+     *
+     * @param from null, or a time before the first block, to begin before the first entry
+     * @throws IllegalArgumentException if it is later than this moment
+     */
+    default DiffResult diff(@Nullable ReadPoint from, DiffQuery query) throws IOException {
+        return diff(from, query, id -> true);
+    }
+
+    /** As {@link #diff(ReadPoint, DiffQuery)}, for a caller who may know the names of only some principals. */
+    DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException;
 
     /**
      * The tables, sorted by name.

@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param consistency how current the member of a cluster must be
  * @param maxLagMillis how old the answer to a {@link Consistency#BOUNDED} read may be
  * @param cut the newest blocks to see, or null
- * @param micros the time to see, in microseconds since the Unix epoch, or null
+ * @param micros the time to see, in microseconds since the Unix epoch, or null. Beside a cut, it only dates that cut
  * @param keys the only keys that will be read, or null
  * @param values receives the length of a large value before the value is read. An exception ends the read
+ * @param sinceExpired whether expiry is judged at that moment instead of now
  */
 public record ReadPoint(
         Consistency consistency,
@@ -23,9 +24,11 @@ public record ReadPoint(
         @Nullable Cut cut,
         @Nullable Long micros,
         @Nullable Keys keys,
-        IntConsumer values) {
+        IntConsumer values,
+        boolean sinceExpired) {
     /** The present, with every write that was acknowledged before. */
-    public static final ReadPoint NOW = new ReadPoint(Consistency.LINEARIZABLE, 0, null, null, null, length -> {});
+    public static final ReadPoint NOW =
+            new ReadPoint(Consistency.LINEARIZABLE, 0, null, null, null, length -> {}, false);
 
     /**
      * Some keys of one table.
@@ -37,17 +40,17 @@ public record ReadPoint(
 
     /** The same moment with another consistency. */
     public ReadPoint consistency(Consistency wanted, long lagMillis) {
-        return new ReadPoint(wanted, lagMillis, cut, micros, keys, values);
+        return new ReadPoint(wanted, lagMillis, cut, micros, keys, values, sinceExpired);
     }
 
     /** The moment of a cut. If only one key is read, a cut of one height means the ledger of that key. */
     public ReadPoint cut(Cut heights) {
-        return new ReadPoint(consistency, maxLagMillis, heights, null, keys, values);
+        return new ReadPoint(consistency, maxLagMillis, heights, null, keys, values, sinceExpired);
     }
 
     /** The moment after the last blocks that are not later than a time. */
     public ReadPoint time(long time) {
-        return new ReadPoint(consistency, maxLagMillis, null, time, keys, values);
+        return new ReadPoint(consistency, maxLagMillis, null, time, keys, values, sinceExpired);
     }
 
     /**
@@ -74,11 +77,44 @@ public record ReadPoint(
 
     /** A moment that is valid only for some keys. With shards, only the shards of these keys are asked. */
     public ReadPoint only(TableName table, List<byte[]> wanted) {
-        return new ReadPoint(consistency, maxLagMillis, cut, micros, new Keys(table, wanted), values);
+        return new ReadPoint(consistency, maxLagMillis, cut, micros, new Keys(table, wanted), values, sinceExpired);
     }
 
     /** The same moment, for a caller that counts its memory. */
     public ReadPoint announcing(IntConsumer lengths) {
-        return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, lengths);
+        return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, lengths, sinceExpired);
+    }
+
+    /** The moment of a cut, which stands for a time. With null that is the time of its newest block. */
+    public ReadPoint dated(Cut heights, @Nullable Long time) {
+        return new ReadPoint(consistency, maxLagMillis, heights, time, keys, values, sinceExpired);
+    }
+
+    /** The same moment, with or without the entries that have expired since. The present has none. */
+    public ReadPoint sinceExpired(boolean shown) {
+        return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, values, shown && !isPresent());
+    }
+
+    /** Whether it names neither a cut nor a time. */
+    public boolean isPresent() {
+        return cut == null && micros == null;
+    }
+
+    /** The moment as the HTTP interface takes it; null for the present. */
+    public @Nullable String text() {
+        if (cut == null) {
+            return micros == null ? null : TimeText.of(micros);
+        }
+        return micros == null ? cut.toString() : cut + "@" + micros;
+    }
+
+    /** When expiry is judged, as a number for a cursor: 0 for now, 1 for the time of the cut, or else the time. */
+    public long expiryCode() {
+        return !sinceExpired ? 0 : micros == null ? 1 : Math.max(1, micros);
+    }
+
+    /** The moment of a cursor that has a cut and an {@link #expiryCode}. */
+    public ReadPoint resumed(Cut heights, long expiryCode) {
+        return dated(heights, expiryCode > 1 ? expiryCode : null).sinceExpired(expiryCode > 0);
     }
 }

@@ -2,21 +2,25 @@ package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
 import io.blockdb.client.Table;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.StoreScan;
 import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The database as an open transaction sees it. Histories and tables are those outside of it. */
+/** The database as an open transaction sees it. Histories, changes and tables are those outside of it. */
 record TransactionMoment(Moment outside, Tx transaction) implements Moment {
     @Override
     public Cut cut() throws IOException {
@@ -59,5 +63,10 @@ record TransactionMoment(Moment outside, Tx transaction) implements Moment {
     @Override
     public List<Hold> holds() throws IOException {
         return outside.holds();
+    }
+
+    @Override
+    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
+        return outside.diff(from, query, named);
     }
 }

@@ -6,8 +6,10 @@ import io.blockdb.base.TimeText;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.DiffCalls;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.PagedQuery;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Hold;
@@ -15,6 +17,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
@@ -26,11 +29,17 @@ import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.StoreScan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,17 +60,21 @@ final class RemoteMoment implements Moment {
     /** Null until the moment is fixed. */
     private @Nullable Cut cut;
 
-    private RemoteMoment(RemoteStore store, @Nullable LedgerId ledger, @Nullable Cut cut) {
+    /** What was asked for. A list of changes fixes its time too. */
+    private ReadPoint point;
+
+    private RemoteMoment(RemoteStore store, @Nullable LedgerId ledger, ReadPoint point) {
         this.store = store;
         this.ledger = ledger;
-        this.cut = cut;
+        this.cut = point.cut();
+        this.point = point;
     }
 
     static RemoteMoment of(RemoteStore store, @Nullable LedgerId ledger, ReadPoint at) throws IOException {
         Cut cut = at.cut();
         Long micros = at.micros();
-        RemoteMoment moment = new RemoteMoment(store, ledger, cut);
-        if (micros != null) {
+        RemoteMoment moment = new RemoteMoment(store, ledger, at);
+        if (cut == null && micros != null) {
             moment.cut = moment.execute(EntryCalls.tables(TimeText.of(micros), false))
                     .cut();
         } else if (cut != null && cut.hasShards()) {
@@ -85,12 +98,17 @@ final class RemoteMoment implements Moment {
     private boolean isAbsentKey(CallException failure) {
         return failure.code() == ErrorCode.NOT_FOUND
                 && (String.valueOf(failure.getMessage()).startsWith("Key ")
-                        || !failure.request().path().matches(".*[?&]at=.*"));
+                        || !failure.request().path().matches(".*([?&]at=|/diff\\?).*"));
     }
 
     /** The moment of a table. System tables are those of the first ledger. */
     private @Nullable Object at(TableName table) {
-        return cut != null && table.isSystem() ? (Object) cut.height(0) : cut;
+        Cut heights = cutOf(table);
+        return heights != null && point.sinceExpired() ? point.dated(heights, point.micros()) : heights;
+    }
+
+    private @Nullable Cut cutOf(TableName table) {
+        return cut != null && table.isSystem() ? new Cut(List.of(cut.height(0))) : cut;
     }
 
     private void fix(@Nullable Cut read) {
@@ -289,5 +307,28 @@ final class RemoteMoment implements Moment {
     private long sequenceOf(TableName table, byte[] key) throws IOException {
         ScanCursor found = scan(new StoreScan(table, only(key), EntryDetail.KEY, false, true, 1));
         return found.next() ? found.sequence() : -1;
+    }
+
+    /** The server decides which names the caller may know. */
+    @Override
+    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
+        String start = from == null
+                ? null
+                : Objects.requireNonNullElse(
+                        from.text(), LocalDate.now(ZoneOffset.UTC).toString());
+        Cut heights = cutOf(query.table());
+        Long time = point.isPresent()
+                ? Long.valueOf(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()))
+                : point.micros();
+        String end = heights == null ? null : point.dated(heights, time).text();
+        DiffResult result;
+        try {
+            result = execute(DiffCalls.page(start, end, query, false));
+        } catch (IllegalArgumentException e) {
+            result = execute(DiffCalls.page(start, end, query, true));
+        }
+        fix(result.to().cut());
+        point = result.to().in(point);
+        return result;
     }
 }

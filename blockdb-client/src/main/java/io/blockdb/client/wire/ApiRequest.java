@@ -1,6 +1,7 @@
 package io.blockdb.client.wire;
 
 import io.blockdb.base.TableName;
+import io.blockdb.service.ReadPoint;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
@@ -197,5 +198,12 @@ public final class ApiRequest {
             }
         }
         return escaped.toString();
+    }
+
+    /** The same request about a moment: a height, a cut, a time, a {@link ReadPoint}, or null for the present. */
+    ApiRequest at(@Nullable Object moment) {
+        return moment instanceof ReadPoint point
+                ? with("at", point.text()).with("since_expired", point.sinceExpired())
+                : with("at", moment);
     }
 }

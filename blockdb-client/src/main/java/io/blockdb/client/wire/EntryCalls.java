@@ -42,7 +42,7 @@ public final class EntryCalls {
     public static ApiCall<Entry> get(TableName table, byte[] key, @Nullable Object at, EntryDetail detail) {
         return ApiRequest.get("/api/v1/get")
                 .key(table, key)
-                .with("at", at)
+                .at(at)
                 .reading(found -> found(found, table, key, found.count("sequence_number"), detail));
     }
 

@@ -154,7 +154,7 @@ public final class PagedQuery {
     }
 
     private ApiRequest request(@Nullable Object at, @Nullable String cursor) {
-        return ApiRequest.get(path).with("at", cursor == null ? at : null).with("cursor", cursor);
+        return ApiRequest.get(path).at(cursor == null ? at : null).with("cursor", cursor);
     }
 
     /** @param open whether it may have entries that are not committed yet */

@@ -10,6 +10,7 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -64,6 +65,7 @@ public final class WireCodec {
             plain(Integer.class, ByteWriter::i32, ByteReader::i32),
             plain(Long.class, ByteWriter::i64, ByteReader::i64),
             plain(String.class, ByteWriter::text, ByteReader::text),
+            plain(BigDecimal.class, (out, number) -> out.text(number.toString()), in -> new BigDecimal(in.text())),
             plain(byte[].class, ByteWriter::sized, ByteReader::sized),
             plain(TableName.class, (out, table) -> out.text(table.toString()), in -> TableName.of(in.text())),
             plain(Hash.class, (out, hash) -> out.sized(hash.toBytes()), in -> Hash.of(in.sized())),

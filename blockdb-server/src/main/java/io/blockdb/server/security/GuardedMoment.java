@@ -1,12 +1,15 @@
 package io.blockdb.server.security;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.StoreScan;
@@ -14,6 +17,7 @@ import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,10 +28,14 @@ import org.jspecify.annotations.Nullable;
 record GuardedMoment(Moment moment, Caller caller) implements Moment {
     private static final TableName HOLDS = TableName.of("_holds");
 
+    private static boolean mayName(Caller caller, String author) {
+        return caller.mayAudit() || caller.id().equals(author);
+    }
+
     /** An entry without the name of its author, unless the caller may see it. */
     static Entry shown(Entry entry, Caller caller) {
         Entry.Author author = entry.author();
-        return author == null || caller.mayAudit() || caller.id().equals(author.id())
+        return author == null || mayName(caller, author.id())
                 ? entry
                 : new Entry(entry.revision(), entry.ledger(), entry.place(), new Entry.Author(author.id(), null));
     }
@@ -135,5 +143,18 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
     public List<Hold> holds() throws IOException {
         caller.requireRead(HOLDS);
         return moment.holds();
+    }
+
+    /** An auditor sees keys, authors and times in the blocks too, but learns nothing of a value. */
+    @Override
+    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
+        if (!caller.mayAudit()
+                || query.table().isSystem()
+                || !query.where().isBlank()
+                || !query.sum().isEmpty()) {
+            caller.requireRead(query.table());
+        }
+        boolean withoutValues = query.output() == DiffQuery.Content.VALUES && !caller.mayRead(query.table());
+        return moment.diff(from, withoutValues ? query.keysOnly() : query, named.and(id -> mayName(caller, id)));
     }
 }

@@ -33,13 +33,13 @@ record AskingWithBadParameters(Asking asking, Description description) {
             request.with("format", "csv").with("key", "id").body("id,text\n1,a\n");
         }
         switch (name) {
-            case "prefix", "from", "to", "key" -> {
+            case "prefix", "from", "to", "key", "from_key", "to_key" -> {
                 if (type.equals("string") && !id.equals("ingest") && !id.equals("importFile")) {
                     request.with("encoding", "base64");
                 }
                 request.with(name, "{");
             }
-            case "table", "refused", "file" -> request.with(name, "t".repeat(256));
+            case "table", "refused", "file", "author" -> request.with(name, "t".repeat(256));
             default -> request.with(name, "no such thing");
         }
         Answer answer = request.expect(400);

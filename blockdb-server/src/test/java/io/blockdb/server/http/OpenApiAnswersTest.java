@@ -201,7 +201,7 @@ class OpenApiAnswersTest {
         assertEquals("paid 120 EUR", ask("get").with("raw", true).expect(200).body());
         ask("get").with("key", "customer-7").with("table", "customers").expect(200);
         ask("get").with("key", "nowhere").expect(404);
-        for (String id : List.of("get", "history", "scan", "find")) {
+        for (String id : List.of("get", "history", "scan", "find", "diff")) {
             ask(id).with("table", "_credentials").expect(403);
         }
         ask("get").with("at", 0).expect(404);
@@ -239,6 +239,15 @@ class OpenApiAnswersTest {
         ask("find").with("fields", "total").with("sum", "total").expect(400);
         ask("find").with("where", "total").expect(400);
         ask("find").with("scan_limit", 1).expect(413);
+        Answer changed = ask("diff").with("limit", 1).expect(200);
+        ask("diff").with("cursor", changed.field("cursor")).expect(200);
+        ask("diff").with("cursor", changed.field("cursor")).with("count", true).expect(400);
+        ask("diff").with("cursor", found.field("cursor")).expect(400);
+        ask("diff").with("table", "customers").with("from", 1).expect(200);
+        ask("diff").with("sum", "total").expect(200);
+        ask("diff").with("kind", "moved").expect(400);
+        ask("diff").with("from", 2).with("to", 1).expect(400);
+        ask("diff").with("from", 1_000_000).expect(404);
         ask("listTables").with("sizes", true).expect(200);
         ask("scan").with("encoding", "base64").expect(200);
         ask("listTables").expect(200);

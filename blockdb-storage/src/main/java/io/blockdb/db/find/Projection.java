@@ -88,7 +88,7 @@ public final class Projection {
             found++;
             inArray |= element;
             plain = plain(token);
-            copy();
+            copy(in, out);
         } else if (token == JsonToken.START_ARRAY) {
             while (in.nextToken() != JsonToken.END_ARRAY) {
                 read(depth, true);
@@ -117,7 +117,7 @@ public final class Projection {
     }
 
     /** Copies the current value. Numbers keep their digits. */
-    private void copy() throws IOException {
+    static void copy(JsonParser in, JsonGenerator out) throws IOException {
         int open = 0;
         do {
             JsonToken token = open == 0 ? in.currentToken() : in.nextToken();

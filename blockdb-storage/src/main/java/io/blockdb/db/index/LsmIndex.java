@@ -22,11 +22,14 @@ import io.blockdb.sstable.SharedSstable;
 import io.blockdb.sstable.SstableCache;
 import io.blockdb.sstable.SstableFormat;
 import java.io.IOException;
+import java.lang.invoke.VarHandle;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
@@ -78,6 +81,7 @@ public final class LsmIndex implements AutoCloseable {
 
     private final ErasureQueue erasures = new ErasureQueue();
     private final DeadRanges deadRanges = new DeadRanges();
+    private final Map<TableName, ExpiryIndex> expiries = new ConcurrentHashMap<>();
 
     private volatile long newestDeclaration = -1;
 
@@ -142,6 +146,11 @@ public final class LsmIndex implements AutoCloseable {
         return deadRanges;
     }
 
+    /** Where the entries of a table are that expire. Writes keep it current from the first call on. */
+    public ExpiryIndex expiries(TableName table) {
+        return expiries.computeIfAbsent(table, unused -> new ExpiryIndex());
+    }
+
     /** Held while appending to the ledger and the index. */
     public Lock commitLock() {
         return commitLock;
@@ -168,6 +177,14 @@ public final class LsmIndex implements AutoCloseable {
         value.clear();
         IndexValue.encode(value, kind, expiresAt, entryValue, place);
         state.active().insert(table, key, keyOffset, keyLength, sequence, value.array(), 0, value.size());
+        if (expiresAt != 0) {
+            // Either this finds a new ExpiryIndex, or its first cursor finds the entry.
+            VarHandle.fullFence();
+            ExpiryIndex expiring = expiries.get(table);
+            if (expiring != null) {
+                expiring.add(sequence, expiresAt);
+            }
+        }
         if (table.isSystem()) {
             if (table.equals(SystemTables.ERASURES)) {
                 erasures.applied(sequence, SystemTables.erasedSequence(key, keyOffset, keyLength));
@@ -311,6 +328,7 @@ public final class LsmIndex implements AutoCloseable {
         }
         if (newest != null) {
             deadRanges.forget();
+            expiries.clear();
         }
         over.retire();
     }

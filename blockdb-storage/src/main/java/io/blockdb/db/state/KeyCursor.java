@@ -187,7 +187,7 @@ public final class KeyCursor implements Closeable {
         try {
             while (there && endsBehind(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
                 work.accept(1);
-                byte[] candidate = currentKey();
+                byte[] candidate = entries.key();
                 boolean changedLater = entries.sequence() >= view.entries();
                 if (changedLater) {
                     endRun(candidate);
@@ -207,7 +207,7 @@ public final class KeyCursor implements Closeable {
                 byte[] bound = changedLater ? null : passed.add(candidate, entries.sequence(), found.expiredAt());
                 there = bound == null ? pass(candidate) : passed.seek(entries, bound);
             }
-            endRun(there ? currentKey() : null);
+            endRun(there ? entries.key() : null);
         } finally {
             closeRun();
         }
@@ -228,7 +228,7 @@ public final class KeyCursor implements Closeable {
         boolean there = atEntry;
         try {
             while (there && beginsAtOrBefore(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
-                byte[] candidate = currentKey();
+                byte[] candidate = entries.key();
                 VisibleRevision shown = passBackward(candidate);
                 there = entries.valid();
                 if (shown.changedLater()) {
@@ -348,10 +348,6 @@ public final class KeyCursor implements Closeable {
         return start == null || Arrays.compareUnsigned(array, offset, offset + length, start, 0, start.length) >= 0;
     }
 
-    private byte[] currentKey() {
-        return Arrays.copyOfRange(entries.keyArray(), entries.keyOffset(), entries.keyOffset() + entries.keyLength());
-    }
-
     private boolean isAt(byte[] other) {
         return Arrays.equals(
                 entries.keyArray(),
@@ -403,7 +399,11 @@ public final class KeyCursor implements Closeable {
         }
         if (ahead == null) {
             ahead = new ValuePrefetcher(
-                    view.ledger().valueBatch(), index.cursor(table), range.to(), view.entries(), view.timeMicros());
+                    view.state().ledger().valueBatch(),
+                    index.cursor(table),
+                    range.to(),
+                    view.entries(),
+                    view.timeMicros());
         }
         return ahead.value(Objects.requireNonNull(key), sequence, place);
     }

@@ -16,7 +16,6 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.db.rules.TablesTable;
-import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.StoredValue;
 import io.blockdb.ledger.ValueLocation;
 import io.blockdb.memtable.Memtable;
@@ -86,8 +85,8 @@ public final class ReadView {
         return entries;
     }
 
-    Ledger ledger() {
-        return state.ledger();
+    public LedgerState state() {
+        return state;
     }
 
     public long timeMicros() {
@@ -96,7 +95,12 @@ public final class ReadView {
 
     /** The same view with expired entries visible. */
     public ReadView withExpired() {
-        return new ReadView(state, entries, 0, missing, announced);
+        return at(entries, 0);
+    }
+
+    /** A view of another number of entries, at another time. */
+    public ReadView at(long visible, long micros) {
+        return new ReadView(state, visible, micros, missing, announced);
     }
 
     /** The same view with a listener that receives the length of a value before it is read from the ledger. */
@@ -260,14 +264,19 @@ public final class ReadView {
         return new HistoryPage(revisions, next);
     }
 
-    /** As {@code Snapshot.sequences}. */
-    public List<Long> sequences(TableName table, KeyRange range, int limit) throws IOException {
+    /** A cursor over all revisions of a table, also those after this view. The caller closes it. */
+    public EntryCursor revisions(TableName table) throws IOException {
         checkServed(table);
         state.index().checkReadable();
         checkComplete();
+        return state.index().cursor(table);
+    }
+
+    /** As {@code Snapshot.sequences}. */
+    public List<Long> sequences(TableName table, KeyRange range, int limit) throws IOException {
         byte[] from = range.from();
         List<Long> found = new ArrayList<>();
-        try (EntryCursor cursor = state.index().cursor(table)) {
+        try (EntryCursor cursor = revisions(table)) {
             boolean there = from == null || from.length == 0 ? cursor.first() : cursor.seek(from, Long.MAX_VALUE);
             for (; there && found.size() < limit; there = cursor.next()) {
                 int offset = cursor.keyOffset();

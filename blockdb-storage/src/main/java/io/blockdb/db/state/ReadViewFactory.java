@@ -21,20 +21,32 @@ public final class ReadViewFactory {
         return new ReadView(state, state.published().entries(), clock.micros(), state.damage());
     }
 
-    /** A view with the height of its newest block. */
-    public record Moment(ReadView view, long height) {}
+    /**
+     * A view with the height of its newest block.
+     *
+     * @param time the time that it shows: the one that was asked for, that of its newest block, or the present
+     */
+    public record Moment(ReadView view, long height, long time, BlockInfoCache blocks) {
+        public Moment with(ReadView other, long micros) {
+            return new Moment(other, height, micros, blocks);
+        }
+    }
 
     /** As {@code BlockDb.snapshot}. */
     public Moment present() {
         VisibilityTracker.PublishedState seen = state.published();
-        return new Moment(new ReadView(state, seen.entries(), clock.micros(), state.damage()), seen.blocks() - 1);
+        long now = clock.micros();
+        return new Moment(new ReadView(state, seen.entries(), now, state.damage()), seen.blocks() - 1, now, blocks);
     }
 
     /** As {@code BlockDb.snapshotAt}. */
     public Moment at(long height) throws IOException {
         BlockInfo block = blocks.at(height);
         return new Moment(
-                new ReadView(state, block.firstSequence() + block.entryCount(), clock.micros(), null), height);
+                new ReadView(state, block.firstSequence() + block.entryCount(), clock.micros(), null),
+                height,
+                block.timestamp(),
+                blocks);
     }
 
     /** As {@code BlockDb.snapshotAtSequence}. */
@@ -43,8 +55,11 @@ public final class ReadViewFactory {
         if (entries < 0 || entries > seen) {
             throw new IllegalArgumentException("there are " + seen + " entries, not " + entries);
         }
-        long height = entries == 0 ? -1 : blocks.of(entries - 1).height();
-        return new Moment(new ReadView(state, entries, clock.micros(), null), height);
+        ReadView view = new ReadView(state, entries, clock.micros(), null);
+        BlockInfo block = entries == 0 ? null : blocks.of(entries - 1);
+        return block == null
+                ? new Moment(view, -1, 0, blocks)
+                : new Moment(view, block.height(), block.timestamp(), blocks);
     }
 
     /** As {@code BlockDb.snapshotAtTime}. */
@@ -64,7 +79,8 @@ public final class ReadViewFactory {
                     : ": its first block is of " + TimeText.of(blocks.at(0).timestamp());
             throw new IllegalArgumentException("there was no database at " + TimeText.of(micros) + first);
         }
-        return at(height);
+        Moment moment = at(height);
+        return moment.with(moment.view(), micros);
     }
 
     /** The height of the last block that is not later than a time, or -1. The times of blocks never go back. */

@@ -30,7 +30,7 @@ public final class RetentionReader {
     /** As {@code Retention.holds}. */
     public static List<Hold> holds(ReadView view) throws IOException {
         List<Hold> holds = new ArrayList<>();
-        LastBlockCache blocks = new LastBlockCache(view.ledger());
+        LastBlockCache blocks = new LastBlockCache(view.state().ledger());
         for (Map.Entry<Long, HoldsTable.Entry> standing : activeHolds(view).entrySet()) {
             long sequence = standing.getKey();
             HoldsTable.Entry hold = standing.getValue();

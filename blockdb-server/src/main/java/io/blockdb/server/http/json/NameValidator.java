@@ -57,11 +57,26 @@ public final class NameValidator {
      * @param texts gives each of these by its name, or null
      */
     public static KeyRange range(Function<String, @Nullable String> texts, JsonByteEncoding encoding) {
-        byte[] prefix = bytes(texts, "prefix", encoding);
-        byte[] from = bytes(texts, "from", encoding);
-        byte[] to = bytes(texts, "to", encoding);
+        return range(
+                bytes(texts, "prefix", encoding),
+                bytes(texts, "from", encoding),
+                bytes(texts, "to", encoding),
+                "from or to");
+    }
+
+    /** The same with {@code from_key} and {@code to_key}, for a route whose {@code from} and {@code to} are moments. */
+    public static KeyRange keyRange(Function<String, @Nullable String> texts, JsonByteEncoding encoding) {
+        return range(
+                bytes(texts, "prefix", encoding),
+                bytes(texts, "from_key", encoding),
+                bytes(texts, "to_key", encoding),
+                "from_key or to_key");
+    }
+
+    private static KeyRange range(
+            byte @Nullable [] prefix, byte @Nullable [] from, byte @Nullable [] to, String bounds) {
         if (prefix != null && (from != null || to != null)) {
-            throw HttpProblem.invalid("prefix cannot be combined with from or to");
+            throw HttpProblem.invalid("prefix cannot be combined with " + bounds);
         }
         return prefix == null ? KeyRange.between(from, to) : KeyRange.prefix(prefix);
     }

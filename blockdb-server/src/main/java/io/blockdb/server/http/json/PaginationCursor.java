@@ -85,14 +85,15 @@ public record PaginationCursor(String ledger, long height, long sequence, byte[]
      *
      * @param cut the moment at which it began
      * @param position the key or the position to continue from
+     * @param expiry as {@code ReadPoint.expiryCode}
      */
-    public record DecodedCursor(Cut cut, byte[] position) {}
+    public record DecodedCursor(Cut cut, byte[] position, long expiry) {}
 
     /** The text of the cursor of a listing. The cut of several ledgers stands in front of it. */
-    public static String text(String ledger, Cut cut, byte[] position) {
+    public static String text(String ledger, Cut cut, byte[] position, long expiry) {
         return cut.heights().size() == 1
-                ? new PaginationCursor(ledger, cut.height(0), 0, position).text()
-                : cut + "~" + new PaginationCursor(ledger, 0, 0, position).text();
+                ? new PaginationCursor(ledger, cut.height(0), expiry, position).text()
+                : cut + "~" + new PaginationCursor(ledger, 0, expiry, position).text();
     }
 
     /**
@@ -108,7 +109,7 @@ public record PaginationCursor(String ledger, long height, long sequence, byte[]
         if (cut == null) {
             throw bad();
         }
-        return new DecodedCursor(cut, cursor.key);
+        return new DecodedCursor(cut, cursor.key, cursor.sequence);
     }
 
     /** The refusal of a cursor that does not fit. */

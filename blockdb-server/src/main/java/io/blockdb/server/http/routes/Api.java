@@ -83,6 +83,7 @@ public record Api(
                         new ReadResource(targets, read, ledgers.proofs()).routes(),
                         new ScanResource(targets, read).routes(),
                         new FindResource(targets, read, timeout).routes(),
+                        new DiffResource(targets, read).routes(),
                         new TransactionResource(config, node, gate, transactions).routes(),
                         new WatchResource(feed).routes(),
                         new TableResource(targets, read).routes(),

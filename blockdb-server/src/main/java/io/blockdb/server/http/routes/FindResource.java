@@ -84,7 +84,8 @@ record FindResource(LedgerResolver targets, SnapshotRead reading, Duration timeo
         return HttpArguments.flag(ctx, "count") ? query.counting() : query;
     }
 
-    private static Query read(String name, @Nullable String text, Function<String, Query> reader) {
+    /** Reads a parameter, and names it if it is refused. One that is missing is empty. */
+    static <T> T read(String name, @Nullable String text, Function<String, T> reader) {
         try {
             return reader.apply(text == null ? "" : text);
         } catch (IllegalArgumentException e) {

@@ -16,6 +16,7 @@ import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.node.Node;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DatedCut;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
@@ -50,7 +51,7 @@ final class SnapshotRead {
      * @param ledger the id of the first ledger
      * @param position where the page begins; null if it is the first one
      */
-    record Page(Moment moment, String ledger, byte @Nullable [] position) {
+    record Page(Moment moment, String ledger, byte @Nullable [] position, long expiryCode) {
         /** Writes which state the page shows. */
         void writeHead(JsonGenerator json) throws IOException {
             Cut cut = moment.cut();
@@ -63,7 +64,8 @@ final class SnapshotRead {
 
         /** @param next where the next page begins, or null */
         void writeCursor(JsonGenerator json, byte @Nullable [] next) throws IOException {
-            json.writeStringField("cursor", next == null ? null : PaginationCursor.text(ledger, moment.cut(), next));
+            json.writeStringField(
+                    "cursor", next == null ? null : PaginationCursor.text(ledger, moment.cut(), next, expiryCode));
         }
     }
 
@@ -116,8 +118,13 @@ final class SnapshotRead {
 
     /** @param oneKey whether one key is read, for which one height is enough */
     static ReadPoint asked(Context ctx, LedgerTarget target, boolean oneKey) throws IOException {
+        return point(ctx, "at", target, oneKey).sinceExpired(HttpArguments.flag(ctx, "since_expired"));
+    }
+
+    /** The moment that a parameter names; without it the present. */
+    static ReadPoint point(Context ctx, String name, LedgerTarget target, boolean oneKey) throws IOException {
         ReadPoint now = current(ctx);
-        String text = ctx.queryParam("at");
+        String text = ctx.queryParam(name);
         if (text == null) {
             return now;
         }
@@ -125,17 +132,21 @@ final class SnapshotRead {
             try {
                 return now.time(text, LocalDate.now(ZoneOffset.UTC));
             } catch (IllegalArgumentException e) {
-                throw HttpProblem.invalid("at: '" + InputSanitizer.text(text)
+                throw HttpProblem.invalid(name + ": '" + InputSanitizer.text(text)
                         + "' is not a time: write it like 2026-06-30 or 2026-06-30T23:59:59Z, and a + as %2B");
             }
         }
         int ledgers = target.store().ledgers().size();
+        DatedCut dated = DatedCut.parse(text, ledgers);
+        if (dated != null) {
+            return dated.in(now);
+        }
         if (ledgers == 1 || (oneKey && text.matches("[0-9]+"))) {
-            return now.cut(new Cut(List.of(HttpArguments.number(ctx, "at", 0, Long.MAX_VALUE, -1))));
+            return now.cut(new Cut(List.of(HttpArguments.number(ctx, name, 0, Long.MAX_VALUE, -1))));
         }
         Cut cut = Cut.parse(text, ledgers);
         if (cut == null) {
-            throw HttpProblem.invalid("at must be a time, or the cut of an earlier answer, which has " + ledgers
+            throw HttpProblem.invalid(name + " must be a time, or the cut of an earlier answer, which has " + ledgers
                     + " heights; is '" + InputSanitizer.text(text) + "'. One height needs ledger=");
         }
         return now.cut(cut);
@@ -152,16 +163,17 @@ final class SnapshotRead {
         String ledger = target.ledger();
         String text = ctx.queryParam("cursor");
         if (text == null) {
-            at(ctx, target, asked(ctx, target, false), moment -> read.with(new Page(moment, ledger, null)));
+            ReadPoint asked = asked(ctx, target, false);
+            at(ctx, target, asked, moment -> read.with(new Page(moment, ledger, null, asked.expiryCode())));
             return;
         }
         PaginationCursor.DecodedCursor cursor =
                 PaginationCursor.resume(text, ledger, target.store().ledgers().size());
         CompletableFuture<Moment> moment = target.store()
-                .read(current(ctx).cut(cursor.cut()))
+                .read(current(ctx).resumed(cursor.cut(), cursor.expiry()))
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         Task.cause(failure) instanceof NoSuchMomentException ? PaginationCursor.bad() : failure));
-        answer(ctx, target, moment, fixed -> read.with(new Page(fixed, ledger, cursor.position())));
+        answer(ctx, target, moment, fixed -> read.with(new Page(fixed, ledger, cursor.position(), cursor.expiry())));
     }
 
     /** Reads at a moment. */

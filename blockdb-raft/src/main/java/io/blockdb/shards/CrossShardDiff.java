@@ -1,0 +1,71 @@
+package io.blockdb.shards;
+
+import io.blockdb.db.DiffPage;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.RecordChange;
+import io.blockdb.service.DatedCut;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Merges the changes of all shards between two cuts. The result lacks large values, and may have more records than a page. */
+record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to) {
+    private static final int PAGE_MIN = 8;
+
+    /** A page of totals asks no further shard after so many entries. */
+    private static final long EXAMINED_MAX = 200_000;
+
+    DiffPage run(DiffQuery query) throws IOException {
+        return query.output() == DiffQuery.Content.TOTALS ? totals(query) : records(query);
+    }
+
+    private DiffPage ask(int shard, DiffQuery query) throws IOException {
+        return router.read(shard, source -> source.diff(from, to, query));
+    }
+
+    /** The page ends where the first shard has stopped. */
+    private DiffPage records(DiffQuery query) throws IOException {
+        DiffQuery share = query.limit(Math.min(
+                query.limit(), PAGE_MIN + 2 * query.limit() / router.layout().count()));
+        List<DiffPage> pages = router.each(router.all(), shard -> ask(shard, share));
+        byte[] next = pages.stream()
+                .map(DiffPage::next)
+                .filter(Objects::nonNull)
+                .min(Arrays::compareUnsigned)
+                .orElse(null);
+        List<RecordChange> changes = pages.stream()
+                .flatMap(page -> page.changes().stream())
+                .filter(change -> KeyRange.between(null, next).contains(change.key()))
+                .sorted(Comparator.comparing(RecordChange::key, Arrays::compareUnsigned))
+                .toList();
+        return new DiffPage(
+                changes,
+                DiffTotals.NONE,
+                next,
+                pages.stream().mapToLong(DiffPage::examined).sum());
+    }
+
+    /** Totals cannot be cut at a key. So they go from shard to shard, and a position begins with the number of its shard. */
+    private DiffPage totals(DiffQuery query) throws IOException {
+        int shards = router.layout().count();
+        byte[] next = Objects.requireNonNullElse(query.position(), new byte[1]);
+        if (next.length == 0 || next[0] < 0 || next[0] >= shards) {
+            throw new IllegalArgumentException("the totals cannot continue there: the position is of another query");
+        }
+        DiffTotals totals = DiffTotals.NONE;
+        long examined = 0;
+        do {
+            DiffPage page = ask(next[0], query.after(Arrays.copyOfRange(next, 1, next.length)));
+            totals = totals.plus(page.totals());
+            examined += page.examined();
+            byte[] key = page.next();
+            next = key == null ? new byte[] {(byte) (next[0] + 1)} : CrossShardSearch.marked(next[0], key);
+        } while (next.length == 1 && next[0] < shards && examined < EXAMINED_MAX);
+        return new DiffPage(List.of(), totals, next[0] < shards ? next : null, examined);
+    }
+}

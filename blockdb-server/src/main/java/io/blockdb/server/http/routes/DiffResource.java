@@ -1,0 +1,90 @@
+package io.blockdb.server.http.routes;
+
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.RecordChange;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.RequestMemory;
+import io.blockdb.server.http.Route;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.json.DiffJson;
+import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.service.DiffCursor;
+import io.blockdb.service.DiffResult;
+import io.blockdb.service.ReadPoint;
+import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists what has changed between two moments, in pages.
+ *
+ * <p>Threading: any thread.
+ */
+record DiffResource(LedgerResolver targets, SnapshotRead reading) {
+    List<Route> routes() {
+        return List.of(new Route(HandlerType.GET, "/api/v1/diff", RouteAccess.READ, targets.all(this::diff)));
+    }
+
+    private void diff(Context ctx, LedgerTarget target) throws IOException {
+        DiffQuery query = query(ctx);
+        String text = ctx.queryParam("cursor");
+        if (text == null) {
+            ReadPoint from = ctx.queryParam("from") == null ? null : SnapshotRead.point(ctx, "from", target, false);
+            answer(ctx, target, from, SnapshotRead.point(ctx, "to", target, false), query);
+        } else {
+            List<String> ledgers = target.store().ledgers();
+            DiffCursor cursor = FindResource.read("cursor", text, given -> DiffCursor.parse(given, query, ledgers));
+            answer(
+                    ctx,
+                    target,
+                    cursor.start(),
+                    cursor.to().in(SnapshotRead.current(ctx)),
+                    query.after(cursor.position()));
+        }
+    }
+
+    private DiffQuery query(Context ctx) {
+        DiffQuery query = DiffQuery.of(HttpArguments.table(ctx))
+                .range(NameValidator.keyRange(ctx::queryParam, HttpArguments.encoding(ctx)))
+                .only(FindResource.read("kind", ctx.queryParam("kind"), DiffResource::kinds))
+                .limit(reading.limit(ctx));
+        String author = ctx.queryParam("author");
+        query = author == null ? query : query.by(author);
+        query = FindResource.read("where", ctx.queryParam("where"), query::where);
+        query = HttpArguments.flag(ctx, "keys_only") ? query.keysOnly() : query;
+        String sum = ctx.queryParam("sum");
+        return HttpArguments.flag(ctx, "count") || sum != null ? FindResource.read("sum", sum, query::totals) : query;
+    }
+
+    private static RecordChange.Kind[] kinds(String names) {
+        return Arrays.stream(names.split(",", -1))
+                .map(String::strip)
+                .filter(name -> !name.isEmpty())
+                .map(RecordChange.Kind::parse)
+                .toArray(RecordChange.Kind[]::new);
+    }
+
+    private void answer(Context ctx, LedgerTarget target, @Nullable ReadPoint from, ReadPoint to, DiffQuery query)
+            throws IOException {
+        List<String> ledgers = target.store().ledgers();
+        reading.at(ctx, target, to, moment -> {
+            RequestMemory.of(ctx).awaitTurn();
+            DiffResult result = moment.diff(from, query);
+            HttpReplies.large(ctx, json -> {
+                DiffJson out = new DiffJson(json, query, result, HttpArguments.encoding(ctx));
+                out.head();
+                json.writeArrayFieldStart("changes");
+                for (RecordChange change : result.page().changes()) {
+                    out.change(change, ledgers.get(target.store().shardOf(query.table(), change.key())));
+                }
+                json.writeEndArray();
+                json.writeStringField("cursor", DiffCursor.text(result, query, ledgers));
+            });
+        });
+    }
+}

@@ -1,0 +1,181 @@
+package io.blockdb.db.diff;
+
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.RecordChange;
+import io.blockdb.db.RecordChange.Event;
+import io.blockdb.db.RecordChange.Kind;
+import io.blockdb.db.RecordChange.Value;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells what has happened to one record in a period. It takes the revisions up to the end of the period, the newest first,
+ * and keeps only a few of them.
+ *
+ * <p>Threading: one thread at a time.
+ *
+ * @param <R> the revisions
+ */
+public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
+    private final DiffQuery query;
+    private final long fromTime;
+    private final long toTime;
+    private final List<LazyEvent> events = new ArrayList<>();
+    private long eventCount;
+    private boolean hasWantedEvent;
+    private boolean meetsConditions;
+    private long baseSequence = -1;
+    private boolean afterErased;
+
+    /** The kind of the last event that is no erasure. */
+    private @Nullable Kind last;
+
+    /** The revision whose event depends on the next older one. */
+    private @Nullable R newer;
+
+    private @Nullable R before;
+    private @Nullable R after;
+    private @Nullable R previous;
+
+    /** A revision whose block and value are read only if they are needed. */
+    public interface LazyRevision {
+        long sequence();
+
+        boolean isDelete();
+
+        long expiresAt();
+
+        /** Whether its value meets the conditions of the query. */
+        boolean matches() throws IOException;
+
+        /** Its writing, as an event of a kind. */
+        Event written(Kind kind) throws IOException;
+
+        Value value() throws IOException;
+    }
+
+    /** An event whose block is read only if it is needed. */
+    public interface LazyEvent {
+        Event get() throws IOException;
+    }
+
+    /** The two times decide what has expired. */
+    public ChangeBuilder(DiffQuery query, long fromTime, long toTime) {
+        this.query = query;
+        this.fromTime = fromTime;
+        this.toTime = toTime;
+        this.meetsConditions = query.where().isBlank();
+    }
+
+    /**
+     * Takes the next older revision.
+     *
+     * @param inPeriod false if the first moment has it already
+     * @param erasure null unless its value was erased in the period
+     */
+    public void add(R revision, boolean inPeriod, @Nullable LazyEvent erasure) throws IOException {
+        if (!reachedStart()) {
+            follow(revision, inPeriod);
+            newer = inPeriod ? revision : null;
+            baseSequence = inPeriod ? -1 : revision.sequence();
+        }
+        if (erasure != null) {
+            afterErased |= after != null && after.sequence() == revision.sequence();
+            note(Kind.ERASED, erasure);
+        }
+    }
+
+    /** Whether older revisions count only if they were erased in the period. */
+    public boolean reachedStart() {
+        return baseSequence >= 0;
+    }
+
+    private void follow(R revision, boolean inPeriod) throws IOException {
+        long sequence = revision.sequence();
+        long expiry = revision.expiresAt();
+        boolean present = !revision.isDelete() && (inPeriod || expiry == 0 || expiry > fromTime);
+        // Only a present key can be deleted, whatever the clock of the block says.
+        boolean expired = present
+                && expiry != 0
+                && (newer == null
+                        ? expiry <= toTime
+                        : !newer.isDelete()
+                                && expiry <= newer.written(Kind.ADDED).timestamp());
+        noteNewer(present && !expired ? Kind.CHANGED : Kind.ADDED);
+        if (!present) {
+            return;
+        }
+        if (expired) {
+            note(Kind.EXPIRED, () -> new Event(Kind.EXPIRED, sequence, expiry, ""));
+        }
+        if (newer == null && !expired) {
+            after = revision;
+        } else if (inPeriod && previous == null) {
+            previous = revision;
+        }
+        before = inPeriod ? null : revision;
+        meetsConditions = meetsConditions || revision.matches();
+    }
+
+    private void noteNewer(Kind ofPut) throws IOException {
+        R revision = newer;
+        if (revision != null) {
+            Kind kind = revision.isDelete() ? Kind.DELETED : ofPut;
+            note(kind, () -> revision.written(kind));
+        }
+    }
+
+    private void note(Kind kind, LazyEvent event) throws IOException {
+        if (last == null && kind != Kind.ERASED) {
+            last = kind;
+        }
+        if (eventCount++ < RecordChange.EVENTS_MAX) {
+            events.add(event);
+        }
+        if (!hasWantedEvent && query.wants(kind)) {
+            hasWantedEvent = query.authors().isEmpty()
+                    || query.authors().contains(event.get().author());
+        }
+    }
+
+    /** Ends the revisions. Returns whether the query lists the record. */
+    public boolean end() throws IOException {
+        noteNewer(Kind.ADDED);
+        return hasWantedEvent && meetsConditions;
+    }
+
+    Kind kind() {
+        if (last == null || afterErased) {
+            return Kind.ERASED;
+        }
+        return after == null ? last : before == null ? Kind.ADDED : Kind.CHANGED;
+    }
+
+    @Nullable
+    R before() {
+        return before;
+    }
+
+    @Nullable
+    R after() {
+        return after;
+    }
+
+    /** The result, after {@link #end}. */
+    public RecordChange build(byte[] key) throws IOException {
+        List<Event> listed = new ArrayList<>();
+        for (int i = events.size() - 1; i >= 0; i--) {
+            listed.add(events.get(i).get());
+        }
+        listed.sort(Comparator.comparingLong(Event::timestamp));
+        return new RecordChange(
+                key, kind(), value(before), value(after), value(previous), listed, eventCount, baseSequence);
+    }
+
+    private static @Nullable Value value(@Nullable LazyRevision revision) throws IOException {
+        return revision == null ? null : revision.value();
+    }
+}

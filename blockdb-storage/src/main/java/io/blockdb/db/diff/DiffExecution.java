@@ -1,0 +1,332 @@
+package io.blockdb.db.diff;
+
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockInfo;
+import io.blockdb.db.DiffPage;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Query;
+import io.blockdb.db.RecordChange;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.find.QueryMatcher;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.ExpiryIndex;
+import io.blockdb.db.index.ExpiryIndex.Span;
+import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.state.BlockInfoCache;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.ReadView;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes a page of changes in one ledger. There are two ways to the changed keys: through the revisions of the range in the
+ * index, and through the entries of the period in the ledger. Only the length of the second is known. So it goes the first way
+ * for that long, and then takes the second. That costs at most twice as much as the shorter one.
+ *
+ * <p>The page lacks large values, which {@link LargeValues} adds.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class DiffExecution {
+    /** Work is measured in steps through the index. A page ends after so many, which take about a second. */
+    private static final long WORK_MAX = 16_000_000;
+
+    private static final int WORK_OF_LOOKUP = 32;
+    private static final int WORK_OF_BLOCK = 256;
+
+    /** A longer part of the ledger is not read, because each page would read it again. */
+    private static final long LEDGER_ENTRIES_MAX = 2_000_000;
+
+    /** Each step through the range pays for so many entries of the {@link ExpiryIndex}, until that is complete. */
+    private static final int LOADS_OF_STEP = 64;
+
+    private static final int VALUE_BYTES_MAX = 16 << 10;
+    private static final int PAGE_BYTES_MAX = 512 << 10;
+
+    private final LedgerState state;
+    private final BlockInfoCache blocks;
+    private final ReadView view;
+    private final DiffQuery query;
+    private final DiffBound from;
+    private final DiffBound to;
+    private final Span period;
+    private final QueryMatcher conditions;
+    private final TotalsBuilder totals;
+    private final List<RecordChange> changes = new ArrayList<>();
+
+    /** False if no value of the table was erased in the period. */
+    private boolean mayHaveErasures;
+
+    private long examined;
+    private long extraWork;
+    private long bytes;
+
+    /** @throws IllegalArgumentException if the period ends before it begins */
+    public DiffExecution(ReadView view, BlockInfoCache blocks, DiffQuery query, DiffBound from, DiffBound to) {
+        if (from.entries() > to.entries()) {
+            throw new IllegalArgumentException("the period ends before it begins: 'from' must be the earlier moment");
+        }
+        this.state = view.state();
+        this.blocks = blocks;
+        this.view = view.announcing(length -> {});
+        this.query = query;
+        this.from = from;
+        this.to = to;
+        this.period = new Span(from.entries(), to.end());
+        this.conditions =
+                new QueryMatcher(Query.of(query.table()).where(query.where()).criteria(), done -> extraWork += done);
+        this.totals = new TotalsBuilder(query.sum());
+    }
+
+    public DiffPage run() throws IOException {
+        byte[] start = Stream.of(new byte[1], query.range().from(), query.position())
+                .filter(Objects::nonNull)
+                .max(Arrays::compareUnsigned)
+                .orElseThrow();
+        try (EntryCursor index = view.revisions(query.table())) {
+            mayHaveErasures = state.index().hasEntries(SystemTables.ERASURES);
+            index.seek(start, Long.MAX_VALUE);
+            byte[] next = fill(index);
+            return new DiffPage(changes, totals.build(), next, examined);
+        }
+    }
+
+    /** Fills the page. Returns the key at which the next one begins, or null. */
+    private byte @Nullable [] fill(EntryCursor index) throws IOException {
+        for (long steps = period.length() + 1; walk(index, steps); steps *= 2) {
+            if (isFull()) {
+                return index.key();
+            }
+            List<Span> spans = spans(steps);
+            if (spans != null
+                    && spans.stream().mapToLong(Span::length).sum() <= Math.min(2 * steps, LEDGER_ENTRIES_MAX)) {
+                return fromLedger(index, spans);
+            }
+        }
+        return null;
+    }
+
+    private boolean isFull() {
+        return changes.size() >= query.limit() || bytes >= PAGE_BYTES_MAX || examined + extraWork >= WORK_MAX;
+    }
+
+    /** Goes through the index, and stops between two keys. Returns whether the range has more. */
+    private boolean walk(EntryCursor index, long steps) throws IOException {
+        for (long end = examined + steps; isInRange(index); ) {
+            if (examined >= end || isFull() || mayHaveEvent(index.source())) {
+                byte[] key = index.key();
+                if (index.sequence() < period.first()) {
+                    seek(index, key, Long.MAX_VALUE); // The walk may have passed the revision of the first moment.
+                }
+                examine(index, key);
+                if (examined >= end || isFull()) {
+                    break;
+                }
+            } else {
+                examined++;
+                index.next();
+            }
+        }
+        return isInRange(index);
+    }
+
+    private boolean isInRange(EntryCursor index) {
+        byte[] end = query.range().to();
+        return index.valid()
+                && (end == null
+                        || Arrays.compareUnsigned(
+                                        index.keyArray(),
+                                        index.keyOffset(),
+                                        index.keyOffset() + index.keyLength(),
+                                        end,
+                                        0,
+                                        end.length)
+                                < 0);
+    }
+
+    private boolean mayHaveEvent(EntryCursor entry) throws IOException {
+        if (entry.sequence() >= period.first()) {
+            return entry.sequence() < period.end();
+        }
+        IndexValue value = IndexValue.decode(entry.valueArray(), entry.valueOffset(), entry.valueLength());
+        return (value.expiresAt() > from.time() && value.expiresAt() <= to.time())
+                || erasureInPeriod(entry.sequence(), value) >= 0;
+    }
+
+    /** The entry of the period that has erased a value, or -1. */
+    private long erasureInPeriod(long sequence, IndexValue value) throws IOException {
+        if (!mayHaveErasures || !value.isSalted()) {
+            return -1;
+        }
+        extraWork += WORK_OF_LOOKUP;
+        long erasure = state.erasedBy(sequence, to.entries() - 1);
+        return erasure >= from.entries() ? erasure : -1;
+    }
+
+    /** The parts of the ledger that name all changed keys; null if they are not known yet. */
+    private @Nullable List<Span> spans(long steps) throws IOException {
+        TableName table = query.table();
+        boolean mayExpire = table.isSystem() || state.catalog().of(table).policy() == TablePolicy.VERSIONED;
+        boolean wanted = query.wants(RecordChange.Kind.EXPIRED)
+                && (query.authors().isEmpty() || query.authors().contains(""));
+        List<Span> spans = new ArrayList<>(List.of(period));
+        if (mayExpire && wanted) {
+            ExpiryIndex expiries = state.index().expiries(table);
+            try (EntryCursor all = view.revisions(table)) {
+                examined += expiries.load(all, Math.min(LOADS_OF_STEP * steps, WORK_MAX - examined));
+            }
+            if (!expiries.isComplete()) {
+                return null;
+            }
+            spans.addAll(expiries.spans(from.time(), to.time(), period.first()));
+        }
+        return spans;
+    }
+
+    private byte @Nullable [] fromLedger(EntryCursor index, List<Span> spans) throws IOException {
+        WrittenKeys written = new WrittenKeys(
+                state.ledger(),
+                query.table(),
+                KeyRange.between(index.key(), query.range().to()));
+        for (Span span : spans) {
+            written.read(span);
+            examined += span.length();
+        }
+        mayHaveErasures = written.hasErasures();
+        for (byte[] key : written.keys()) {
+            if (isFull()) {
+                return key;
+            }
+            if (!isAt(index, key)) {
+                seek(index, key, Long.MAX_VALUE);
+            }
+            examine(index, key);
+        }
+        return written.next();
+    }
+
+    private void seek(EntryCursor index, byte[] key, long sequence) throws IOException {
+        extraWork += WORK_OF_LOOKUP;
+        index.seek(key, sequence);
+    }
+
+    private static boolean isAt(EntryCursor index, byte[] key) {
+        return index.valid() && ReadView.isAt(index, key);
+    }
+
+    /** Adds a key to the page if the query lists it. Moves the cursor from its newest revisions to the next key. */
+    private void examine(EntryCursor index, byte[] key) throws IOException {
+        if (isAt(index, key) && index.sequence() >= to.entriesOf(key)) {
+            seek(index, key, to.entriesOf(key) - 1);
+        }
+        ChangeBuilder<IndexedRevision> change = new ChangeBuilder<>(query, from.time(), to.time());
+        for (; isAt(index, key) && (mayHaveErasures || !change.reachedStart()); index.next()) {
+            examined++;
+            IndexedRevision revision = new IndexedRevision(key, index);
+            long erasure = erasureInPeriod(revision.sequence, revision.stored);
+            change.add(
+                    revision,
+                    revision.sequence >= from.entriesOf(key),
+                    erasure < 0 ? null : () -> revision.event(RecordChange.Kind.ERASED, erasure));
+        }
+        if (isAt(index, key)) {
+            seek(index, key, -1);
+        }
+        extraWork += WORK_OF_LOOKUP;
+        if (change.end()) {
+            add(key, change);
+        }
+    }
+
+    private void add(byte[] key, ChangeBuilder<IndexedRevision> change) throws IOException {
+        if (query.output() == DiffQuery.Content.TOTALS) {
+            totals.count(change.kind());
+            sum(false, change.before());
+            sum(true, change.after());
+        } else {
+            RecordChange built = change.build(key);
+            changes.add(built);
+            bytes += LargeValues.size(built);
+        }
+    }
+
+    private void sum(boolean isAfter, @Nullable IndexedRevision revision) throws IOException {
+        if (revision != null && !query.sum().isEmpty()) {
+            totals.add(isAfter, revision.key, revision.read());
+        }
+    }
+
+    private final class IndexedRevision implements ChangeBuilder.LazyRevision {
+        final byte[] key;
+        final long sequence;
+        final IndexValue stored;
+
+        IndexedRevision(byte[] key, EntryCursor index) throws IOException {
+            byte[] copy = Arrays.copyOfRange(
+                    index.valueArray(), index.valueOffset(), index.valueOffset() + index.valueLength());
+            this.key = key;
+            this.sequence = index.sequence();
+            this.stored = IndexValue.decode(copy, 0, copy.length);
+        }
+
+        @Override
+        public long sequence() {
+            return sequence;
+        }
+
+        @Override
+        public boolean isDelete() {
+            return stored.isDelete();
+        }
+
+        @Override
+        public long expiresAt() {
+            return stored.expiresAt();
+        }
+
+        byte @Nullable [] read() throws IOException {
+            extraWork += WORK_OF_LOOKUP + stored.valueLength() / 16;
+            return view.revision(query.table(), key, sequence, stored).value();
+        }
+
+        @Override
+        public boolean matches() throws IOException {
+            return conditions.place(read()) != null;
+        }
+
+        /** @param entry the one that has the time and the author */
+        RecordChange.Event event(RecordChange.Kind kind, long entry) throws IOException {
+            extraWork += WORK_OF_BLOCK;
+            return new RecordChange.Event(kind, sequence, blocks.of(entry).timestamp(), blocks.author(entry));
+        }
+
+        @Override
+        public RecordChange.Event written(RecordChange.Kind kind) throws IOException {
+            return event(kind, sequence);
+        }
+
+        @Override
+        public RecordChange.Value value() throws IOException {
+            int length = stored.valueLength();
+            byte[] value = query.output() == DiffQuery.Content.VALUES && length <= VALUE_BYTES_MAX ? read() : null;
+            long erasure = value == null && stored.isSalted() ? state.erasedBy(sequence, state.entries() - 1) : -1;
+            BlockInfo block = blocks.of(sequence);
+            return new RecordChange.Value(
+                    sequence,
+                    block.height(),
+                    block.timestamp(),
+                    blocks.author(sequence),
+                    expiresAt(),
+                    erasure,
+                    length,
+                    value);
+        }
+    }
+}

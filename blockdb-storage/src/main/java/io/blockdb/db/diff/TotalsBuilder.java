@@ -1,0 +1,80 @@
+package io.blockdb.db.diff;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.Hits;
+import io.blockdb.db.Query;
+import io.blockdb.db.RecordChange;
+import io.blockdb.db.find.QueryMatcher;
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts changed records, and adds up their fields by the rules of a search.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class TotalsBuilder {
+    private final Map<RecordChange.Kind, Long> counts = new EnumMap<>(RecordChange.Kind.class);
+    private final Query sums;
+    private final QueryMatcher before;
+    private final QueryMatcher after;
+
+    /** @param fields those to add up, separated by commas */
+    public TotalsBuilder(String fields) {
+        this.sums = Query.of(TableName.DEFAULT).sum(fields);
+        this.before = new QueryMatcher(sums.criteria(), done -> {});
+        this.after = new QueryMatcher(sums.criteria(), done -> {});
+    }
+
+    /** Takes a record that has its values. */
+    public void add(RecordChange change) {
+        count(change.kind());
+        if (change.before() != null) {
+            add(false, change.key(), change.before().bytes());
+        }
+        if (change.after() != null) {
+            add(true, change.key(), change.after().bytes());
+        }
+    }
+
+    void count(RecordChange.Kind kind) {
+        counts.merge(kind, 1L, Long::sum);
+    }
+
+    void add(boolean isAfter, byte[] key, byte @Nullable [] value) {
+        QueryMatcher side = isAfter ? after : before;
+        side.recordGaps(key, value, side.place(value) != null);
+        side.total();
+    }
+
+    public DiffTotals build() {
+        Hits none = new Hits(List.of(), 0, true, 0, null);
+        Hits first = before.completed(none);
+        Hits second = after.completed(none);
+        List<DiffTotals.Sum> all = new ArrayList<>();
+        for (String column : sums.columns()) {
+            String field = column.substring("sum(".length(), column.length() - 1);
+            long unreadable = Stream.concat(first.gaps().stream(), second.gaps().stream())
+                    .filter(gap -> gap.field().equals(field))
+                    .mapToLong(gap -> gap.missing() + gap.unreadable())
+                    .sum();
+            all.add(new DiffTotals.Sum(field, sum(first, column), sum(second, column), unreadable));
+        }
+        return new DiffTotals(
+                Arrays.stream(RecordChange.Kind.values())
+                        .map(kind -> counts.getOrDefault(kind, 0L))
+                        .toList(),
+                all);
+    }
+
+    private static BigDecimal sum(Hits side, String column) {
+        return side.groups().get(0).values().get(column) instanceof BigDecimal sum ? sum : BigDecimal.ZERO;
+    }
+}

@@ -1,0 +1,73 @@
+package io.blockdb.service;
+
+import io.blockdb.access.Principal;
+import io.blockdb.db.DiffPage;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.RecordChange;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A page of the changes between two moments.
+ *
+ * @param from where the period begins; null if that is before the first entry
+ * @param to where it ends
+ * @param page the changes
+ * @param names by their ids, the names of those authors of the page that are principals and that the caller may see
+ */
+public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Map<String, String> names) {
+    /** Computes a page. */
+    public interface Pages {
+        /** The page of a query whose authors are as the ledger has them. */
+        DiffPage read(DiffQuery query) throws IOException;
+    }
+
+    /**
+     * Reads a page, and translates between the ids and the names of principals.
+     *
+     * @param named whether the caller may see the name of an id
+     */
+    public static DiffResult read(
+            @Nullable DatedCut from,
+            DatedCut to,
+            DiffQuery query,
+            Replica replica,
+            Predicate<String> named,
+            Pages pages)
+            throws IOException {
+        List<String> authors = new ArrayList<>(query.authors());
+        for (Principal principal :
+                authors.isEmpty() ? List.<Principal>of() : replica.principals().list()) {
+            if (query.authors().stream().anyMatch(name -> name.equals(principal.name()))
+                    && named.test(principal.id())) {
+                authors.add(principal.id());
+            }
+        }
+        DiffPage page = pages.read(query.by(authors));
+        Set<String> ids = new HashSet<>();
+        for (RecordChange change : page.changes()) {
+            change.events().forEach(event -> ids.add(event.author()));
+            change.values().forEach(value -> ids.add(value.author()));
+        }
+        Map<String, String> names = new HashMap<>();
+        for (String id : ids) {
+            String name = named.test(id) ? Entry.Author.of(id, replica).name() : null;
+            if (name != null) {
+                names.put(id, name);
+            }
+        }
+        return new DiffResult(from, to, page, names);
+    }
+
+    /** The beginning of the period for the next page. */
+    public @Nullable ReadPoint start() {
+        return from == null ? null : from.in(ReadPoint.NOW);
+    }
+}

@@ -1,4 +1,5 @@
 import { parseJson, toKey } from "./codec.js";
+import { diffTotals, plainDiff } from "./diff.js";
 import { messageOf } from "./errors.js";
 import { fetchEvidence } from "./evidence.js";
 import { Http } from "./http.js";
@@ -7,13 +8,14 @@ import { Reads } from "./reads.js";
 import { Prover } from "./receipts.js";
 import { transact } from "./transaction.js";
 import { Trust } from "./trust.js";
+import { verifiedDiff } from "./verified-diff.js";
 import { parsePolicy } from "./verifier/witnesses.js";
 import { watch } from "./watch.js";
 import { Writes } from "./writes.js";
 
 /**
  * @import { Entry } from "./entry.js"
- * @import { Bundle, Bytes, Call, CallOptions, Change, Checkpoint, Commit } from "./types.js"
+ * @import { Bundle, Bytes, Call, CallOptions, Change, Checkpoint, Commit, DiffOptions, DiffTotals, RecordChange } from "./types.js"
  * @import { Condition, EvidenceFile, EvidenceOptions, FindOptions, GetOptions, Group, GroupOptions, HistoryOptions } from "./types.js"
  * @import { Operation, Options, ProofOptions, PutOptions, ReadOptions, RequestOptions, ScanOptions } from "./types.js"
  * @import { Table, TransactOptions, Transaction, VerifiedOptions, WatchOptions, WriteOptions } from "./types.js"
@@ -178,6 +180,31 @@ export class BlockDb {
    */
   groups(options) {
     return this.#reads.groups(options);
+  }
+
+  /**
+   * The records that were added, changed, deleted, expired or erased between two moments, in the order of their keys.
+   *
+   * @param {DiffOptions} [options]
+   * @returns {AsyncGenerator<RecordChange, void>}
+   */
+  diff(options = {}) {
+    return this.#reads.verifies(options)
+      ? verifiedDiff(this.#reads, this.#proved, options)
+      : plainDiff(this.#http, options);
+  }
+
+  /**
+   * Counts these records, and adds up the fields of `sum` before and after. That has no proof: with keys, pass `verify: false`.
+   *
+   * @param {DiffOptions & {sum?: string}} [options]
+   * @returns {Promise<DiffTotals>}
+   */
+  async diffTotals(options = {}) {
+    if (this.#reads.verifies(options)) {
+      throw new TypeError("no receipt proves a count or a sum: pass verify: false to take the server's word");
+    }
+    return diffTotals(this.#http, options);
   }
 
   /**

@@ -204,6 +204,14 @@ export class Fields {
 
   /**
    * @param {string} name
+   * @returns {Fields}
+   */
+  object(name) {
+    return new Fields(this.all[name]);
+  }
+
+  /**
+   * @param {string} name
    * @returns {Fields[]}
    */
   list(name) {

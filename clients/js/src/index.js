@@ -1,4 +1,5 @@
 export { BlockDb } from "./client.js";
+export { fieldChanges } from "./diff.js";
 export {
   BlockDbError,
   LedgerConflictError,
@@ -19,13 +20,18 @@ export { Verdict } from "./verdict.js";
  * @typedef {import("./types.js").Bytes} Bytes
  * @typedef {import("./types.js").CallOptions} CallOptions
  * @typedef {import("./types.js").Change} Change
+ * @typedef {import("./types.js").ChangeEvent} ChangeEvent
+ * @typedef {import("./types.js").ChangeKind} ChangeKind
  * @typedef {import("./types.js").Checkpoint} Checkpoint
  * @typedef {import("./types.js").CheckpointStore} CheckpointStore
  * @typedef {import("./types.js").Commit} Commit
  * @typedef {import("./types.js").Condition} Condition
+ * @typedef {import("./types.js").DiffOptions} DiffOptions
+ * @typedef {import("./types.js").DiffTotals} DiffTotals
  * @typedef {import("./entry.js").Entry} Entry
  * @typedef {import("./types.js").EvidenceFile} EvidenceFile
  * @typedef {import("./types.js").EvidenceOptions} EvidenceOptions
+ * @typedef {import("./types.js").FieldChange} FieldChange
  * @typedef {import("./types.js").FindOptions} FindOptions
  * @typedef {import("./types.js").Gap} Gap
  * @typedef {import("./types.js").GetOptions} GetOptions
@@ -40,6 +46,7 @@ export { Verdict } from "./verdict.js";
  * @typedef {import("./types.js").ProvedWrite} ProvedWrite
  * @typedef {import("./types.js").PutOptions} PutOptions
  * @typedef {import("./types.js").ReadOptions} ReadOptions
+ * @typedef {import("./types.js").RecordChange} RecordChange
  * @typedef {import("./types.js").RequestOptions} RequestOptions
  * @typedef {import("./types.js").ScanOptions} ScanOptions
  * @typedef {import("./types.js").SearchOptions} SearchOptions

@@ -15,7 +15,7 @@ import { must } from "./verifier/refused.js";
  * @import { Prover } from "./receipts.js"
  * @import { At } from "./types.js"
  * @import { LateEntry } from "./verifier/bundle.js"
- * @typedef {{heights?: number[], micros?: bigint}} Asked the present has neither
+ * @typedef {{heights?: number[], micros?: bigint, needsHeights?: boolean}} Asked the present has neither heights nor a time
  * @typedef {ReturnType<typeof readLedger>} Shown
  */
 
@@ -43,6 +43,19 @@ export function parseAt(at) {
     throw new TypeError(`at must be a height, a cut, a date, or a time such as 2026-06-30T23:59:59Z, but is ${at}`);
   }
   return { micros };
+}
+
+/**
+ * The time at which a verified read judges expiry, in microseconds.
+ *
+ * @param {{at?: At, sinceExpired?: boolean}} options
+ */
+export function expiryTime({ at, sinceExpired }) {
+  const { heights, micros = Date.now() * 1000 } = parseAt(sinceExpired ? at : undefined);
+  if (heights) {
+    throw new TypeError(`a verified read with sinceExpired needs a time or a date as at, not the height ${at}`);
+  }
+  return Number(micros);
 }
 
 /** The state that a read is about. */
@@ -124,7 +137,7 @@ export async function proveMoment(prover, table, asked, used, written) {
   } else if (heights && heights.length !== all.length) {
     const cut = `a cut with a height for each of the ${all.length} shards, such as "12.40"`;
     throw new TypeError(`at must be a time or ${used.length === 1 ? "a height" : cut}, but is ${heights.join(".")}`);
-  } else if (!isPresent || (written && used.length > 1)) {
+  } else if (!isPresent || asked.needsHeights || (written && used.length > 1)) {
     const prove = (/** @type {boolean} */ cosigned) => fetchMoment(prover, table, asked, used, cosigned, written);
     moment = await caughtUp(all, prove, prover.signal).catch((error) => {
       if (!isMissingRoute(error)) {

@@ -2,7 +2,7 @@ import { compare, toBase64, toKey } from "./codec.js";
 import { UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
 import { caughtUp, proving } from "./ledger.js";
-import { parseAt, proveMoment } from "./moment.js";
+import { expiryTime, parseAt, proveMoment } from "./moment.js";
 import { presentOf, rangeOf } from "./reads.js";
 import { factsOf, Prover } from "./receipts.js";
 import { checkPage, checkState, isAbout, isAboutOneKey, isPresent, parsePage, positionsOf } from "./verifier/state.js";
@@ -72,6 +72,16 @@ export class ProvedReads {
   }
 
   /**
+   * For a ledger, the number of blocks that have this client's writes.
+   *
+   * @param {AbortSignal} [signal]
+   */
+  async ownBlocks(signal) {
+    await this.#locateTransactions(signal);
+    return (/** @type {TrustedLedger} */ { id }) => this.#blocks.get(id) ?? 0;
+  }
+
+  /**
    * Only the bundle of a transaction names its block in each shard.
    *
    * @param {AbortSignal} [signal]
@@ -98,7 +108,8 @@ export class ProvedReads {
     for await (const revision of this.#revisions(prover, { ...options, kind: "key", key: toKey(key) })) {
       newest = revision;
     }
-    return newest && isPresent(newest) ? presentOf(await prover.complete(newest)) : undefined;
+    const time = expiryTime(options);
+    return newest && isPresent(newest, time) ? presentOf(await prover.complete(newest), time) : undefined;
   }
 
   /**
@@ -122,11 +133,26 @@ export class ProvedReads {
       throw new TypeError("a proved list cannot be reversed: reverse it yourself, or pass verify: false");
     }
     const prover = new Prover(this.#trust, options);
-    const { fits } = rangeOf(options);
-    const now = Date.now() * 1000;
-    for await (const revision of this.#revisions(prover, { ...options, ...listOf(options) })) {
-      if (isPresent(revision, now) && fits(revision)) {
+    const time = expiryTime(options);
+    for await (const revision of this.newest(prover, options)) {
+      if (isPresent(revision, time)) {
         yield await prover.complete(revision);
+      }
+    }
+  }
+
+  /**
+   * The newest revision of each key of a range, also if it is a delete or has expired.
+   *
+   * @param {Prover} prover
+   * @param {ScanOptions} options
+   * @returns {AsyncGenerator<Revision, void>}
+   */
+  async *newest(prover, options) {
+    const { fits } = rangeOf(options);
+    for await (const revision of this.#revisions(prover, { ...options, ...listOf(options) })) {
+      if (fits(revision)) {
+        yield revision;
       }
     }
   }
@@ -219,10 +245,7 @@ export class ProvedReads {
     const used = isAboutOneKey(question)
       ? [await this.#trust.holder(table, key, signal)]
       : await this.#trust.ledgers(signal);
-    if (!when.heights) {
-      await this.#locateTransactions(signal);
-    }
-    const written = (/** @type {TrustedLedger} */ { id }) => this.#blocks.get(id) ?? 0;
+    const written = when.heights ? () => 0 : await this.ownBlocks(signal);
     const moment = await proveMoment(prover, table, when, used, written);
     const late = [];
     for (const entry of (await moment.late()).filter((one) => isAbout(question, one))) {

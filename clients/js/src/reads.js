@@ -3,7 +3,7 @@ import { Entry, readEntry, readFound } from "./entry.js";
 import { absentIf, missingValue, RefusedError, UnprovedError } from "./errors.js";
 import { Matcher, Row } from "./find/matcher.js";
 import { keyRoute } from "./http.js";
-import { parseAt, proveMoment } from "./moment.js";
+import { expiryTime, parseAt, proveMoment } from "./moment.js";
 import { Prover } from "./receipts.js";
 import { equal } from "./verifier/bytes.js";
 import { isPresent } from "./verifier/state.js";
@@ -26,7 +26,7 @@ import { isPresent } from "./verifier/state.js";
 const PROOFS_AT_ONCE = 8;
 
 /** @param {At} [at] */
-const textOf = (at) => (at instanceof Date ? at.toISOString() : at);
+export const textOf = (at) => (at instanceof Date ? at.toISOString() : at);
 
 /**
  * A text for a condition of `find`. Put input from users into a condition only with this.
@@ -85,7 +85,7 @@ export function readPage(page, name, known) {
  * @param {(cursor?: string) => Promise<Page<T> | undefined>} fetchPage
  * @returns {AsyncGenerator<T[]>}
  */
-async function* pages(fetchPage) {
+export async function* pages(fetchPage) {
   /** @type {Page<T> | undefined} */
   let page;
   do {
@@ -126,12 +126,13 @@ export async function* listing(fetchPage, prove, fits) {
 }
 
 /**
- * What a get answers if this proved entry is the newest one of its key. The client's clock judges expiry.
+ * What a get answers if this proved entry is the newest one of its key.
  *
  * @param {Entry | undefined} entry
+ * @param {number} [time] judges expiry. Default: the client's clock
  */
-export function presentOf(entry) {
-  if (!entry || !isPresent(entry)) {
+export function presentOf(entry, time) {
+  if (!entry || !isPresent(entry, time)) {
     return undefined;
   }
   if (entry.value === null) {
@@ -188,6 +189,11 @@ export class Reads {
     return this.#trust;
   }
 
+  /** @param {ReadOptions} options */
+  verifies({ verify, verdict }) {
+    return verify ?? (this.#trust !== undefined || verdict !== undefined);
+  }
+
   /**
    * What proves the entries of a call; undefined if the call verifies nothing.
    *
@@ -195,7 +201,7 @@ export class Reads {
    * @returns {Prover | undefined}
    */
   prover(options) {
-    const { verify = this.#trust !== undefined || options.verdict !== undefined } = options;
+    const verify = this.verifies(options);
     if (verify && !this.#receiptsSuffice) {
       throw new TypeError(
         "no proof of state covers find, watch or a read in a transaction: pass verify: false to take the server's word",
@@ -214,28 +220,29 @@ export class Reads {
     const key = toKey(given);
     const prover = this.prover(options);
     if (!prover) {
-      const found = await this.#claimed(table, key, textOf(at), signal);
+      const found = await this.#claimed(table, key, options);
       await this.#trust?.checkRelated(found?.ledgerId, signal);
       return found;
     }
     const asked = parseAt(at);
     const ledger = await prover.ledgerOf({ table, key });
     const moment = await proveMoment(prover, table, asked, [ledger]);
-    const entry = await (moment.at ? this.#getAt(prover, table, key, moment) : prover.entry({ table, key }));
+    const entry = await (moment.at ? this.#getAt(prover, table, key, moment, options) : prover.entry({ table, key }));
     await prover.checkSilent([ledger]);
     prover.verdict.unproved.add(entry ? "newest" : "absent");
-    return presentOf(entry);
+    return presentOf(entry, expiryTime(options));
   }
 
   /**
    * @param {string} table
    * @param {Uint8Array} key
-   * @param {number | string} [at]
-   * @param {AbortSignal} [signal]
+   * @param {GetOptions} options
    */
-  #claimed(table, key, at, signal) {
+  #claimed(table, key, { at, sinceExpired, signal }) {
     return this.#http
-      .json({ ...keyRoute("get", table, key, { at }), signal }, (fields) => readFound(fields, { table, key }))
+      .json({ ...keyRoute("get", table, key, { at: textOf(at), since_expired: sinceExpired }), signal }, (fields) =>
+        readFound(fields, { table, key }),
+      )
       .catch(absentIf("NotFound"));
   }
 
@@ -244,16 +251,17 @@ export class Reads {
    * @param {string} table
    * @param {Uint8Array} key
    * @param {Moment} moment
+   * @param {GetOptions} options
    */
-  async #getAt(prover, table, key, moment) {
-    const { signal } = prover;
-    const claimed = await this.#claimed(table, key, moment.at, signal).catch(async (error) => {
+  async #getAt(prover, table, key, moment, options) {
+    const asked = { ...options, at: datedAt(moment, options) };
+    const claimed = await this.#claimed(table, key, asked).catch(async (error) => {
       if (!(error instanceof RefusedError && error.code === "Erased")) {
         throw error;
       }
       // The refusal proves nothing. A listing names the entry, whose receipt tells.
       const ledger = moment.heights.size === 1 ? [...moment.heights.keys()][0] : undefined;
-      const call = pageCall("scan", { prefix: key, ledger }, { table, at: moment.at, pageSize: 1, signal });
+      const call = pageCall("scan", { prefix: key, ledger }, { ...asked, pageSize: 1 });
       const [first] = (await this.#http.json(call, (page) => readPage(page, "entries", { table }))).items;
       if (!first || !equal(first.key, key)) {
         throw new UnprovedError("the server says that the value was erased, and names no entry");
@@ -315,8 +323,12 @@ export class Reads {
     /** @type {Fits} */
     const belongs = async (entry, previous) =>
       !entry.deleted && (await moment.includes(entry)) && fits(entry, previous);
-    for await (const entry of listing(pagesAt(moment.at), (claimed) => prover.confirm(claimed), belongs)) {
-      if (isPresent(entry)) {
+    for await (const entry of listing(
+      pagesAt(datedAt(moment, options)),
+      (claimed) => prover.confirm(claimed),
+      belongs,
+    )) {
+      if (isPresent(entry, expiryTime(options))) {
         yield entry;
       }
     }
@@ -418,6 +430,16 @@ function reportGaps(page, { onGaps }) {
 }
 
 /**
+ * The heights of a proved moment, with the time that judges expiry if that is not now.
+ *
+ * @param {Moment} moment
+ * @param {GetOptions} options
+ */
+function datedAt({ at }, options) {
+  return at && options.sinceExpired ? `${at}@${expiryTime(options)}` : at;
+}
+
+/**
  * A cursor contains its moment, so only the first page names one.
  *
  * @param {string} path
@@ -426,7 +448,7 @@ function reportGaps(page, { onGaps }) {
  * @param {string} [cursor]
  * @returns {Call}
  */
-function pageCall(path, query, { table, pageSize, at, signal }, cursor) {
-  const position = cursor === undefined ? { at: textOf(at) } : { cursor };
+function pageCall(path, query, { table, pageSize, at, sinceExpired, signal }, cursor) {
+  const position = cursor === undefined ? { at: textOf(at), since_expired: sinceExpired } : { cursor };
   return { path, query: { ...query, table, encoding: "base64", limit: pageSize, ...position }, signal };
 }

@@ -93,6 +93,8 @@ export interface ReadOptions extends VerifiedOptions {
 
 export interface GetOptions extends ReadOptions {
   at?: At;
+  /** Whether to show the entries that have expired since `at`. A verified read then needs a time or a date as `at`. */
+  sinceExpired?: boolean;
 }
 
 export interface ListOptions extends ReadOptions {
@@ -159,6 +161,69 @@ export interface SearchResult<E> {
   entries: E[];
   groups: Group[];
   gaps: Gap[];
+}
+
+export type ChangeKind = "added" | "changed" | "deleted" | "expired" | "erased";
+
+export interface DiffOptions extends ListOptions {
+  /** Default: before the first entry. A date is its end in UTC. */
+  from?: At;
+  /** Default: the present. */
+  to?: At;
+  prefix?: Bytes;
+  fromKey?: Bytes;
+  /** The key behind the last one. */
+  toKey?: Bytes;
+  /** Only records with an event of these kinds. */
+  kinds?: readonly ChangeKind[];
+  /** Only records with such an event by this author. A call that verifies nothing also takes the name of a principal. */
+  author?: string;
+  /** Some value that the record had in the period must meet this condition. */
+  where?: string;
+  /** Leaves out the values, unless they are verified. */
+  keysOnly?: boolean;
+}
+
+/** What has happened to one record between two moments. */
+export interface RecordChange {
+  key: Uint8Array;
+  /** The net effect. A record that was added and then corrected is "added". One that was changed back is "changed". */
+  kind: ChangeKind;
+  before?: Entry;
+  after?: Entry;
+  /** The last value that both came and went in the period. */
+  previous?: Entry;
+  /** As `fieldChanges` gives them for `before` and `after`. */
+  fields?: FieldChange[];
+  /** The oldest first; at most the newest 100. */
+  events: ChangeEvent[];
+  eventCount: number;
+  /** The newest revision at the first moment, also if that is a delete or had expired. */
+  baseSequence?: number;
+}
+
+export interface ChangeEvent {
+  kind: ChangeKind;
+  /** The revision that was written, has expired or was erased. */
+  sequence: number;
+  /** That revision, if the call is verified. */
+  entry?: Entry;
+  timestamp: number;
+  author: string;
+  /** Only if the call verifies nothing. */
+  authorName?: string;
+}
+
+/** `before` and `after` are JSON, and undefined where the field is absent. */
+export interface FieldChange {
+  field: string;
+  before?: string;
+  after?: string;
+}
+
+export interface DiffTotals extends Record<ChangeKind, number> {
+  /** `unreadable` counts the values that are erased or have no number in the field. */
+  sums: { field: string; before: string; after: string; unreadable: number }[];
 }
 
 export interface Page<T> {

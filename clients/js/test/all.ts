@@ -11,3 +11,4 @@ import "./fork.js";
 import "./shards.js";
 import "./proved.js";
 import "./verified.js";
+import "./diff.js";

@@ -1,0 +1,178 @@
+// What has changed between two moments, as the server says. `verified-diff.js` derives the same from evidence.
+
+import { parseJson, toText } from "./codec.js";
+import { readEntry } from "./entry.js";
+import { writtenName } from "./find/fields.js";
+import { formatDecimal, parseDecimal, plus } from "./find/values.js";
+import { pages, rangeOf, textOf } from "./reads.js";
+
+/**
+ * @import { Fields } from "./codec.js"
+ * @import { Http } from "./http.js"
+ * @import { ChangeKind, DiffOptions, DiffTotals, FieldChange, Query, RecordChange } from "./types.js"
+ */
+
+/** @type {ChangeKind[]} */
+export const KINDS = ["added", "changed", "deleted", "expired", "erased"];
+
+const VALUE_BYTES_MAX = 128 << 10;
+
+/** Each name repeats those around it, so all names can be much longer than the value. */
+const NAMES_MAX = 4 * VALUE_BYTES_MAX;
+
+/**
+ * The fields in which two JSON objects differ, sorted by name. Arrays are compared as a whole, and numbers as they are written.
+ *
+ * @param {Uint8Array | null} [before]
+ * @param {Uint8Array | null} [after]
+ * @returns {FieldChange[] | undefined} undefined unless both are JSON objects of at most 128 KiB that have no field twice
+ */
+export function fieldChanges(before, after) {
+  const [first, second] = [before, after].map((value) =>
+    value && value.length <= VALUE_BYTES_MAX ? flat(value) : undefined,
+  );
+  if (!first || !second) {
+    return undefined;
+  }
+  return [...new Set([...first.keys(), ...second.keys()])]
+    .sort()
+    .map((field) => ({ field, before: first.get(field), after: second.get(field) }))
+    .filter((change) => change.before !== change.after);
+}
+
+/**
+ * The JSON of the innermost fields of an object, by their names.
+ *
+ * @param {Uint8Array} value
+ */
+function flat(value) {
+  /** @type {Map<string, string>} */
+  const fields = new Map();
+  let names = 0;
+  /** @type {(object: object, path: string) => boolean} */
+  const add = (object, path) =>
+    Object.entries(object).every(([name, inner]) => {
+      const field = path + writtenName(name);
+      names += field.length;
+      const isBranch = isObject(inner) && Object.keys(inner).length > 0;
+      return names <= NAMES_MAX && (isBranch ? add(inner, `${field}.`) : fields.set(field, jsonOf(inner)));
+    });
+  try {
+    // A symbol keeps the digits of a number, and is no text.
+    const parsed = parseJson(toText(value), Symbol);
+    return isObject(parsed) && add(parsed, "") ? fields : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * @param {unknown} value
+ * @returns {value is object}
+ */
+const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** @type {(value: unknown) => string} */
+const jsonOf = (value) => {
+  if (Array.isArray(value)) {
+    return `[${value.map(jsonOf)}]`;
+  }
+  if (isObject(value)) {
+    return `{${Object.entries(value).map((field) => field.map(jsonOf).join(":"))}}`;
+  }
+  return typeof value === "symbol" ? String(value.description) : JSON.stringify(value);
+};
+
+/**
+ * What a function reads from each page.
+ *
+ * @template T
+ * @param {Http} http
+ * @param {DiffOptions} options
+ * @param {(page: Fields) => T[]} read
+ * @param {Query} [more]
+ * @returns {AsyncGenerator<T, void>}
+ */
+export async function* diffPages(http, options, read, more) {
+  const { table, kinds, author, where, keysOnly, pageSize, signal } = options;
+  const { prefix, from, to } = rangeOf(keysOf(options)).bounds;
+  const query = {
+    ...{ table, encoding: "base64", prefix, from_key: from, to_key: to, keys_only: keysOnly, limit: pageSize },
+    ...{ from: textOf(options.from), to: textOf(options.to), kind: kinds?.join(), author, where, ...more },
+  };
+  const fetchPage = (/** @type {string | undefined} */ cursor) =>
+    http.json({ path: "diff", query: { ...query, cursor }, signal }, (page) => {
+      if (cursor !== undefined && cursor === page.all.cursor) {
+        throw new TypeError("the listing makes no progress: the server returned the same cursor again");
+      }
+      return { items: read(page), cursor: page.textIfAny("cursor") };
+    });
+  for await (const items of pages(fetchPage)) {
+    yield* items;
+  }
+}
+
+/** @param {DiffOptions} options */
+export const keysOf = ({ prefix, fromKey, toKey }) => ({ prefix, from: fromKey, to: toKey });
+
+/**
+ * @param {Http} http
+ * @param {DiffOptions} options
+ * @returns {AsyncGenerator<RecordChange, void>}
+ */
+export function plainDiff(http, options) {
+  return diffPages(http, options, (page) => page.list("changes").map((row) => readChange(row, options.table)));
+}
+
+/**
+ * @param {Fields} row
+ * @returns {RecordChange}
+ */
+function readChange(row, table = "default") {
+  const key = row.bytes("key");
+  const [before, after, previous] = ["before", "after", "previous"].map((name) =>
+    row.has(name) ? readEntry(row.object(name), { table, key, ledgerId: row.text("ledger_id") }) : undefined,
+  );
+  const kindOf = (/** @type {Fields} */ fields) =>
+    /** @type {ChangeKind} */ (fields.text("kind", new RegExp(`^(${KINDS.join("|")})$`)));
+  const events = row.list("events").map((event) => ({
+    kind: kindOf(event),
+    sequence: event.count("sequence_number"),
+    timestamp: event.count("timestamp"),
+    author: event.text("author"),
+    authorName: event.textIfAny("author_name"),
+  }));
+  return {
+    ...{ key, kind: kindOf(row), before, after, previous, fields: fieldChanges(before?.value, after?.value) },
+    ...{ events, eventCount: row.count("event_count"), baseSequence: row.countIfAny("base_sequence") },
+  };
+}
+
+/**
+ * @param {Http} http
+ * @param {DiffOptions & {sum?: string}} options
+ * @returns {Promise<DiffTotals>}
+ */
+export async function diffTotals(http, options) {
+  /** @type {DiffTotals} */
+  const all = { added: 0, changed: 0, deleted: 0, expired: 0, erased: 0, sums: [] };
+  const decimal = /^-?\d+(\.\d+)?$/;
+  const read = (/** @type {Fields} */ page) => {
+    const totals = page.object("totals");
+    const sums = totals.list("sums").map((sum, i) => ({
+      field: sum.text("field"),
+      before: addDecimals(sum.text("before", decimal), all.sums[i]?.before),
+      after: addDecimals(sum.text("after", decimal), all.sums[i]?.after),
+      unreadable: sum.count("unreadable") + (all.sums[i]?.unreadable ?? 0),
+    }));
+    return [{ ...Object.fromEntries(KINDS.map((kind) => [kind, all[kind] + totals.count(kind)])), sums }];
+  };
+  for await (const soFar of diffPages(http, options, read, { count: true, sum: options.sum })) {
+    Object.assign(all, soFar);
+  }
+  return all;
+}
+
+/** @type {(one: string, other?: string) => string} */
+const addDecimals = (one, other = "0") =>
+  formatDecimal([one, other].flatMap((text) => parseDecimal(text) ?? []).reduce(plus));

@@ -1,0 +1,309 @@
+// Derives the changes between two moments from receipts. The server's list, or a proof of state, says which ones to fetch.
+
+import { toBase64 } from "./codec.js";
+import { diffPages, fieldChanges, KINDS, keysOf, plainDiff } from "./diff.js";
+import { RefusedError, UnprovedError } from "./errors.js";
+import { Matcher, Row } from "./find/matcher.js";
+import { parseAt, proveMoment } from "./moment.js";
+import { rangeOf } from "./reads.js";
+import { Prover } from "./receipts.js";
+
+/**
+ * @import { Entry } from "./entry.js"
+ * @import { Moment } from "./moment.js"
+ * @import { ProvedReads } from "./proved.js"
+ * @import { Reads } from "./reads.js"
+ * @import { ChangeEvent, ChangeKind, DiffOptions, RecordChange } from "./types.js"
+ * @typedef {Pick<Moment, "at" | "heights" | "includes">} State
+ * @typedef {{state: State, time: number, isTimeClaimed: boolean}} Bound an end of the period; its time decides what has expired
+ */
+
+const EVENTS_MAX = 100;
+
+/**
+ * @param {Reads} reads
+ * @param {ProvedReads | undefined} proved
+ * @param {DiffOptions} options
+ * @returns {AsyncGenerator<RecordChange, void>}
+ */
+export async function* verifiedDiff(reads, proved, options) {
+  const { table = "default", kinds = [] } = options;
+  if (!kinds.every((kind) => KINDS.includes(kind))) {
+    throw new TypeError(`a kind is one of ${KINDS.join(", ")}, but the kinds are ${kinds.join(", ")}`);
+  }
+  const prover = new Prover(reads.trust(), options);
+  const [from, to] = await provePeriod(prover, proved, { ...options, table });
+  const diff = new VerifiedDiff(prover, from, to, { ...options, table });
+  yield* proved ? diff.complete(proved) : diff.listed(reads);
+}
+
+/**
+ * @param {Prover} prover
+ * @param {ProvedReads | undefined} proved
+ * @param {DiffOptions & {table: string}} options
+ * @returns {Promise<Bound[]>}
+ */
+async function provePeriod(prover, proved, { table, from, to, signal }) {
+  const ledgers = await prover.trust.ledgers(signal);
+  const written = await proved?.ownBlocks(signal);
+  const asked = [from === undefined ? { micros: 0n } : parseAt(from), parseAt(to)];
+  const prove = (/** @type {number} */ i) =>
+    proveMoment(prover, table, { ...asked[i], needsHeights: true }, ledgers, written);
+  const start = Number(asked[0].micros);
+  /** @type {State} The server says that the database is younger than the time. Each entry shows whether it is. */
+  const unborn = { at: undefined, heights: new Map(), includes: async ({ timestamp = 0 }) => timestamp <= start };
+  const first =
+    from === undefined
+      ? unborn
+      : await prove(0).catch((error) => {
+          if (error instanceof RefusedError && error.reason === "NO_SUCH_MOMENT" && start < Date.now() * 1000) {
+            return unborn;
+          }
+          throw error;
+        });
+  const last = await prove(1);
+  if ([...first.heights].some(([id, height]) => height > (last.heights.get(id) ?? 0))) {
+    throw new TypeError("the period ends before it begins: from must be the earlier moment");
+  }
+  const now = Date.now() * 1000;
+  return Promise.all(
+    [first, last].map(async (state, i) => {
+      const { heights, micros = now } = asked[i];
+      const empty = { table, from: state.at, to: state.at, toKey: "\0", signal };
+      const claimed =
+        heights && (await diffPages(prover.trust.http, empty, (page) => [page.object("to").count("time")]).next());
+      return { state, time: Number(claimed ? claimed.value : micros), isTimeClaimed: !!claimed };
+    }),
+  );
+}
+
+/** The changes of one call. */
+class VerifiedDiff {
+  #prover;
+  #from;
+  #to;
+  #options;
+  #matcher;
+
+  /**
+   * @param {Prover} prover
+   * @param {Bound} from
+   * @param {Bound} to
+   * @param {DiffOptions & {table: string}} options
+   */
+  constructor(prover, from, to, options) {
+    this.#prover = prover;
+    this.#from = from;
+    this.#to = to;
+    this.#options = options;
+    this.#matcher = options.where?.trim() ? new Matcher({ where: options.where }) : undefined;
+  }
+
+  /** @param {DiffOptions} [filters] */
+  #hints(filters) {
+    const [from, to] = [this.#from, this.#to].map(({ state, time }) => state.at && `${state.at}@${time}`);
+    return plainDiff(this.#prover.trust.http, { ...this.#options, ...filters, from, to, keysOnly: true });
+  }
+
+  /**
+   * The records that the server lists.
+   *
+   * @param {Reads} reads
+   */
+  async *listed(reads) {
+    const { table, author, signal } = this.#options;
+    const { fits } = rangeOf(keysOf(this.#options));
+    this.#prover.verdict.unproved.add("newest").add("complete");
+    /** @type {RecordChange | undefined} */
+    let previous;
+    for await (const hint of this.#hints()) {
+      if (!fits(hint, previous)) {
+        throw new UnprovedError("the server lists a key that was not asked for, or is out of order");
+      }
+      previous = hint;
+      const sequences =
+        hint.eventCount > hint.events.length
+          ? await sequencesOf(reads.history(hint.key, { table, signal, verify: false }))
+          : [...hint.events.map((event) => event.sequence), hint.baseSequence ?? []].flat();
+      const change = await this.#derive(hint.key, sequences, true);
+      if (!change) {
+        const advice = author ? ". A verified diff needs the id of an author, not a name" : "";
+        throw new UnprovedError(`the server lists a key whose receipts show no such change${advice}`);
+      }
+      yield change;
+    }
+  }
+
+  /**
+   * All records. The proved list of the second moment has the newest revision of each key, also of a deleted one.
+   *
+   * @param {ProvedReads} proved
+   */
+  async *complete(proved) {
+    const { table, pageSize, signal } = this.#options;
+    const asked = { table, at: this.#to.state.at, pageSize, signal };
+    this.#prover.verdict.unproved.add("erasures");
+    const erased = new Set();
+    for await (const { key } of this.#hints({ kinds: ["erased"], author: undefined, where: undefined })) {
+      erased.add(toBase64(key));
+    }
+    for await (const newest of proved.newest(this.#prover, { ...asked, ...keysOf(this.#options) })) {
+      const { key, ledgerId = "", height = 0 } = newest;
+      const expiry = this.#expiryOf(newest);
+      const hasErasure = erased.has(toBase64(key));
+      if (
+        hasErasure ||
+        height > (this.#from.state.heights.get(ledgerId) ?? -1) ||
+        (expiry > this.#from.time && expiry <= this.#to.time) ||
+        (await this.#prover.complete(newest)).state === "erased"
+      ) {
+        const change = await this.#derive(key, await sequencesOf(proved.history(key, asked)), hasErasure);
+        yield* change ? [change] : [];
+      }
+    }
+  }
+
+  /** @param {{expiresAt?: number}} revision */
+  #expiryOf({ expiresAt }) {
+    if (expiresAt && (this.#from.isTimeClaimed || this.#to.isTimeClaimed)) {
+      this.#prover.verdict.unproved.add("time");
+    }
+    return expiresAt ?? Infinity;
+  }
+
+  /**
+   * The proved revisions up to the second moment, the oldest first.
+   *
+   * @param {Uint8Array} key
+   * @param {number[]} sequences
+   * @param {boolean} withOlder whether those count that the first moment had already replaced
+   */
+  async #revisions(key, sequences, withOlder) {
+    const revisions = [];
+    for (const sequence of [...new Set(sequences)].sort((one, other) => other - one)) {
+      const entry = await this.#prover.entry({ table: this.#options.table, key, sequence });
+      if (!entry) {
+        throw new UnprovedError(`the server names entry ${sequence}, but has no receipt for it`);
+      }
+      if (await this.#to.state.includes(entry)) {
+        revisions.push(entry);
+      }
+      if (!withOlder && (await this.#from.state.includes(entry))) {
+        break;
+      }
+    }
+    return revisions.reverse();
+  }
+
+  /**
+   * What the receipts of some revisions show; undefined if that is no change that was asked for.
+   *
+   * @param {Uint8Array} key
+   * @param {number[]} sequences
+   * @param {boolean} withOlder
+   */
+  async #derive(key, sequences, withOlder) {
+    const [from, to] = [this.#from, this.#to];
+    const record = new Timeline();
+    for (const entry of await this.#revisions(key, sequences, withOlder)) {
+      const expiry = this.#expiryOf(entry);
+      if (await from.state.includes(entry)) {
+        record.begin(entry, !entry.deleted && expiry > from.time);
+      } else {
+        record.write(entry);
+      }
+      const erasure = entry.proof?.erasure;
+      if (erasure && (await to.state.includes(erasure)) && !(await from.state.includes(erasure))) {
+        record.note("erased", entry, erasure);
+      }
+    }
+    record.expire(to.time);
+    const { kinds, author } = this.#options;
+    /** @type {(event: ChangeEvent) => boolean} */
+    const isWanted = (event) =>
+      (!kinds?.length || kinds.includes(event.kind)) && event.author === (author ?? event.author);
+    /** @type {(entry: Entry) => boolean | undefined} A withheld value must not hide a record. */
+    const matches = ({ value, state }) => (value ? this.#matcher?.matches(new Row(value)) : state === "withheld");
+    return record.events.some(isWanted) && (!this.#matcher || record.values.some(matches))
+      ? record.change(key)
+      : undefined;
+  }
+}
+
+/** @param {AsyncIterable<Entry>} entries */
+async function sequencesOf(entries) {
+  const sequences = [];
+  for await (const { sequence } of entries) {
+    sequences.push(sequence);
+  }
+  return sequences;
+}
+
+/** What happens to one record in a period. It takes the revisions in their order. */
+class Timeline {
+  /** @type {ChangeEvent[]} */
+  events = [];
+  /** @type {Entry[]} All that it had. */
+  values = [];
+  /** @type {number | undefined} */
+  #baseSequence;
+  /** @type {Entry | undefined} */
+  #before;
+  /** @type {Entry | undefined} */
+  #current;
+
+  /**
+   * @param {Entry} entry a revision from before the period
+   * @param {boolean} isPresent
+   */
+  begin(entry, isPresent) {
+    this.values = isPresent ? [entry] : [];
+    this.#baseSequence = entry.sequence;
+    this.#before = this.values[0];
+    this.#current = this.#before;
+  }
+
+  /** @param {Entry} entry */
+  write(entry) {
+    if (!entry.deleted) {
+      this.expire(entry.timestamp ?? 0);
+      this.values.push(entry);
+    }
+    this.note(entry.deleted ? "deleted" : this.#current ? "changed" : "added", entry, entry);
+    this.#current = entry.deleted ? undefined : entry;
+  }
+
+  /** @param {number} time */
+  expire(time) {
+    if (this.#current?.expiresAt && this.#current.expiresAt <= time) {
+      this.note("expired", this.#current, { timestamp: this.#current.expiresAt });
+      this.#current = undefined;
+    }
+  }
+
+  /**
+   * @param {ChangeKind} kind
+   * @param {Entry} entry
+   * @param {{timestamp?: number, author?: string}} origin
+   */
+  note(kind, entry, { timestamp = 0, author = "" }) {
+    this.events.push({ kind, sequence: entry.sequence, timestamp, author, entry });
+  }
+
+  /**
+   * @param {Uint8Array} key
+   * @returns {RecordChange}
+   */
+  change(key) {
+    const [before, after, all] = [this.#before, this.#current, this.events];
+    const last = all.filter((event) => event.kind !== "erased").at(-1);
+    const isErased = !last || all.some((event) => event.kind === "erased" && event.entry === after);
+    return {
+      ...{ key, before, after, eventCount: all.length, baseSequence: this.#baseSequence },
+      kind: isErased ? "erased" : !after ? last.kind : before ? "changed" : "added",
+      previous: this.values.filter((value) => value !== before && value !== after).at(-1),
+      fields: fieldChanges(before?.value, after?.value),
+      events: all.slice(-EVENTS_MAX).sort((one, other) => one.timestamp - other.timestamp),
+    };
+  }
+}

@@ -1,0 +1,110 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import { BlockDb, type DiffOptions, fieldChanges, Verdict } from "blockdb";
+import { api, cluster, single } from "./servers.js";
+import { all, Front, keysOf } from "./support.js";
+
+/** Everything that a plain and a verified call must agree on. */
+async function rows(db: BlockDb, options: DiffOptions) {
+  return (await all(db.diff(options))).map((row) => ({
+    ...row,
+    key: Buffer.from(row.key).toString(),
+    ...Object.fromEntries(
+      (["before", "after", "previous"] as const).map((name) => [name, [row[name]?.sequence, row[name]?.value?.join()]]),
+    ),
+    events: row.events.map(({ kind, sequence, timestamp, author }) => ({ kind, sequence, timestamp, author })),
+  }));
+}
+
+/** Writes a change of each kind, and returns the time before them. */
+async function history(url: string, table: string): Promise<string> {
+  const db = new BlockDb(url);
+  const put = (key: string, n: number, ttlSeconds?: number) => db.put(key, `{"n":${n}}`, { table, ttlSeconds });
+  await db.createTable(table, { policy: "versioned", erasable: true, proved: true });
+  const secret = await put("old", 1);
+  await db.delete("old", { table });
+  for (const key of ["back", "changed", "deleted", "same"]) {
+    await put(key, 1);
+  }
+  const { timestamp } = await put("expired", 1, 1);
+  for (const key of ["added", "back", "changed"]) {
+    await put(key, 2.5);
+  }
+  await put("back", 1);
+  await db.delete("deleted", { table });
+  await api(url, "erase", { table, key: "old", sequence_number: secret.sequence, reason: "asked for" });
+  while (await db.get("expired", { table })) {
+    await setTimeout(50);
+  }
+  return new Date(Math.floor(timestamp / 1000)).toISOString().replace("Z", `${String(timestamp).slice(-3)}Z`);
+}
+
+describe("diff", { timeout: 240_000, concurrency: true }, () => {
+  const sites = {
+    alone: single,
+    "with shards": cluster.then(({ urls, keys }) => ({ url: urls[0], keys: keys.flat() })),
+  };
+  for (const [name, site] of Object.entries(sites)) {
+    test(`plain, verified and proved calls agree, ${name}`, async () => {
+      const { url, keys } = await site;
+      const table = "books";
+      const from = await history(url, table);
+      const [plain, ...checking] = [{}, { keys }, { keys, proved: true }].map((options) => new BlockDb(url, options));
+      const found = await rows(plain, { table, from, pageSize: 2 });
+      assert.equal(
+        found.map(({ key, kind }) => `${key}:${kind}`).join(" "),
+        "added:added back:changed changed:changed deleted:deleted expired:expired old:erased",
+      );
+      assert.deepEqual([found[1].fields, found[2].fields], [[], [{ field: "n", before: "1", after: "2.5" }]]);
+      assert.deepEqual(await plain.diffTotals({ table, from, sum: "n" }), {
+        ...{ added: 1, changed: 2, deleted: 1, expired: 1, erased: 1 },
+        sums: [{ field: "n", before: "4", after: "6.0", unreadable: 0 }],
+      });
+      const questions: DiffOptions[] = [
+        { from, pageSize: 4 },
+        { from: "2001-01-01", to: from, fromKey: "e" },
+        { from: name === "alone" ? 1 : "1.1", prefix: "e" },
+        { kinds: ["changed"], where: "n > 2", toKey: "d" },
+      ];
+      for (const db of checking) {
+        for (const question of questions) {
+          const verdict = new Verdict();
+          assert.deepEqual(await rows(db, { table, verdict, ...question }), await rows(plain, { table, ...question }));
+          assert.equal(verdict.unproved.has("complete"), db === checking[0]);
+        }
+      }
+      for (const db of [plain, ...checking]) {
+        const then = { table, at: from, sinceExpired: true };
+        assert.equal(await keysOf(db.scan({ table, at: from, from: "d" })), "deleted same");
+        assert.equal(await keysOf(db.scan({ ...then, from: "d", pageSize: 1 })), "deleted expired same");
+        assert.ok(await db.get("expired", then));
+      }
+    });
+  }
+
+  test("a server can hide a change only from a list that is its word", async (context) => {
+    const { url, keys } = await single;
+    const asked = { table: "hidden", from: await history(url, "hidden") };
+    const front = await Front.start(context, url);
+    front.alter("/diff", (body) => JSON.stringify({ ...JSON.parse(body), changes: [] }));
+    assert.equal((await rows(new BlockDb(front.url, { keys }), asked)).length, 0);
+    const verdict = new Verdict();
+    assert.equal((await rows(new BlockDb(front.url, { keys, proved: true }), { ...asked, verdict })).length, 5);
+    assert.ok(verdict.unproved.has("erasures"));
+  });
+
+  test("fields keep their digits, and an ambiguous value has none", () => {
+    const between = (one: string, other: string) => fieldChanges(Buffer.from(one), Buffer.from(other));
+    assert.deepEqual(
+      between('{"a": {"b c": 1.10, "d": [1, {"e": "2"}]}, "f": {}}', '{"f": {}, "a": {"b c": "1.10"}}'),
+      [
+        { field: 'a."b c"', before: "1.10", after: '"1.10"' },
+        { field: "a.d", before: '[1,{"e":"2"}]', after: undefined },
+      ],
+    );
+    for (const value of ["[]", "{", '{"a": 1, "a": 2}']) {
+      assert.equal(between("{}", value), undefined);
+    }
+  });
+});

@@ -2,7 +2,7 @@
 
 import { nodesOf } from "./fields.js";
 import { parseOrder, parseWhere } from "./parser.js";
-import { BEHIND, encodeNode, inverted, TEXT } from "./values.js";
+import { BEHIND, compared, encodeNode, inverted, TEXT } from "./values.js";
 
 /**
  * @import { Contains, Field, Range, Test } from "./parser.js"
@@ -19,6 +19,7 @@ export class Row {
   /** @param {Uint8Array | null} value */
   constructor(value) {
     this.#nodes = value ? nodesOf(value) : [];
+    this.erased = !value;
   }
 
   /**
@@ -49,16 +50,21 @@ const typeOf = (test) => (test.kind === "range" ? test.from[0] : TEXT);
 
 /** @type {(test: Range | Contains, value: Value) => boolean} */
 const holds = (test, { encoded, text }) =>
-  test.kind === "range" ? test.from <= encoded && encoded < test.to : text.includes(test.part);
+  test.kind === "range" ? test.from <= encoded && encoded < test.to : compared(text, test.field.as).includes(test.part);
 
 /** @type {(test: Test) => (Range | Contains)[]} */
-const comparisonsIn = (test) => ("tests" in test ? test.tests.flatMap(comparisonsIn) : [test]);
+const comparisonsIn = (test) =>
+  "tests" in test ? test.tests.flatMap(comparisonsIn) : test.kind === "empty" ? [] : [test];
 
 /** @type {(test: Test, row: Row) => number} */
 function truthOf(test, row) {
   if ("tests" in test) {
     const parts = test.tests.map((part) => truthOf(part, row));
     return test.kind === "not" ? TRUE - parts[0] : test.kind === "and" ? Math.min(...parts) : Math.max(...parts);
+  }
+  if (test.kind === "empty") {
+    const empty = row.nodesIn(test.field).every(({ type, text }) => type === "text" && text === "");
+    return row.erased ? UNKNOWN : empty ? TRUE : FALSE;
   }
   const values = row.valuesIn(test.field).filter(({ encoded }) => encoded[0] === typeOf(test));
   return values.length === 0 ? UNKNOWN : values.some((value) => holds(test, value)) ? TRUE : FALSE;

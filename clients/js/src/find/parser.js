@@ -4,6 +4,7 @@ import { PLAIN, writtenName } from "./fields.js";
 import { isDate, MICROS_OF_DAY, parseFieldTime } from "./times.js";
 import {
   BEHIND,
+  compared,
   encodeBoolean,
   encodeNumber,
   encodePrefix,
@@ -17,7 +18,7 @@ import {
  * @typedef {{path: string, as: import("./values.js").Conversion, name: string}} Field `name` has both
  * @typedef {{kind: "range", field: Field, from: string, to: string}} Range encoded values, without `to` itself
  * @typedef {{kind: "contains", field: Field, part: string}} Contains
- * @typedef {Range | Contains | {kind: "not" | "and" | "or", tests: Test[]}} Test
+ * @typedef {Range | Contains | {kind: "empty", field: Field} | {kind: "not" | "and" | "or", tests: Test[]}} Test
  * @typedef {"group" | "sum" | "min" | "max"} Role
  * @typedef {{role: Role, field: Field, period?: string, name: string}} Column
  */
@@ -197,7 +198,13 @@ function single(input, depth) {
     return not(single(input, depth + 1));
   }
   input.at = begin;
-  const field = input.field();
+  const named = input.field();
+  const field = named.as === "" && input.take(":nocase") ? fieldOf(named.path, ":nocase") : named;
+  if (input.take("is")) {
+    const negated = input.take("not");
+    input.expect("empty", "'empty' or 'not empty'");
+    return negated ? not({ kind: "empty", field }) : { kind: "empty", field };
+  }
   if (input.take("!=") || input.take("<>")) {
     return not(equalTo(field, input));
   }
@@ -223,7 +230,7 @@ function comparison(field, input) {
   const above = !below && input.take(">");
   const equal = input.take("=");
   if (!below && !above && !equal) {
-    throw input.expected("=, !=, <, <=, >, >=, 'in', 'contains' or 'starts with'");
+    throw input.expected("=, !=, <, <=, >, >=, 'in', 'contains', 'starts with' or 'is empty'");
   }
   const value = equalTo(field, input);
   const [type] = value.from;
@@ -234,12 +241,12 @@ function comparison(field, input) {
 
 /** @type {(field: Field, input: Tokenizer) => string} */
 function textFor(field, input) {
-  const text = field.as === "" ? input.quoted() : undefined;
+  const text = field.as === "" || field.as === ":nocase" ? input.quoted() : undefined;
   if (text === undefined) {
     throw input.expected("a text in quotes, and a field without a type,");
   }
   input.skipSpace();
-  return text;
+  return compared(text, field.as);
 }
 
 /**
@@ -250,6 +257,9 @@ function textFor(field, input) {
 function equalTo(field, input) {
   const begin = input.at;
   const text = input.quoted();
+  if (text === undefined && field.as === ":nocase") {
+    throw input.expected("a text in quotes");
+  }
   const word = text ?? input.match(`[^${SPACE},)]*`) ?? "";
   input.skipSpace();
   /** @type {(from: string, to?: string) => Range} */
@@ -261,8 +271,8 @@ function equalTo(field, input) {
     }
     return range(encodeTime(micros), isDate(word) ? encodeTime(micros + MICROS_OF_DAY) : undefined);
   }
-  if (field.as === "" && (text !== undefined || word === "true" || word === "false")) {
-    return range(text === undefined ? encodeBoolean(word === "true") : encodeText(text));
+  if (field.as !== ":number" && (text !== undefined || word === "true" || word === "false")) {
+    return range(text === undefined ? encodeBoolean(word === "true") : encodeText(compared(text, field.as)));
   }
   const decimal = word.length <= NUMBER_LENGTH_MAX ? parseDecimal(word) : undefined;
   if (!decimal) {

@@ -155,7 +155,7 @@ export async function search(entries, options = {}) {
   const counters = [...uses.map(({ counter }) => counter), ...groups.counters];
   const found = [];
   for await (const entry of entries) {
-    if (entry.state === "withheld" && counters.length > 0) {
+    if (entry.state === "withheld" && (counters.length > 0 || options.where?.trim())) {
       throw missingValue(entry);
     }
     const row = new Row(entry.value);

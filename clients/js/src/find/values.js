@@ -6,7 +6,7 @@ import { parseFieldTime } from "./times.js";
 /**
  * @import { JsonNode } from "./fields.js"
  * @typedef {{units: bigint, scale: number}} Decimal the units divided by 10 to the power of the scale
- * @typedef {"" | ":number" | ":time"} Conversion
+ * @typedef {"" | ":number" | ":time" | ":nocase"} Conversion
  */
 
 export const [BOOLEAN, NUMBER, TEXT, TIME] = "abcd";
@@ -115,6 +115,13 @@ export function encodePrefix(text) {
 export const encodeText = (text) => `${encodePrefix(text)}\0\x01`;
 
 /**
+ * A text in the form in which a field compares it.
+ *
+ * @type {(text: string, as: Conversion) => string}
+ */
+export const compared = (text, as) => (as === ":nocase" ? text.toLowerCase().toUpperCase() : text);
+
+/**
  * The value of a field; undefined if it has another type or form.
  *
  * @param {Pick<JsonNode, "type" | "text">} node
@@ -122,6 +129,9 @@ export const encodeText = (text) => `${encodePrefix(text)}\0\x01`;
  * @returns {string | undefined}
  */
 export function encodeNode({ type, text }, as) {
+  if (as === ":nocase") {
+    return type === "text" ? encodeText(compared(text, as)) : undefined;
+  }
   if (as === ":time") {
     const micros = type === "text" ? parseFieldTime(text) : undefined;
     return micros === undefined ? undefined : encodeTime(micros);

@@ -142,7 +142,7 @@ final class FindTest {
         cli.run(arguments("--where", "customer"))
                 .failed(
                         2,
-                        "Error: 'customer': expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 9, found the end");
+                        "Error: 'customer': expected =, !=, <, <=, >, >=, 'in', 'contains', 'starts with' or 'is empty' at character 9, found the end");
         cli.run(arguments("--scan-limit", "5", "--count"))
                 .failed(
                         2,

@@ -38,6 +38,7 @@ import picocli.CommandLine.Parameters;
             "joined by 'and', 'or', 'not' and parentheses. Texts are in quotes. A field in an object is written",
             "customer.id. An array is found if one of its elements is. total:number reads texts as numbers, and",
             "date:time reads them as times. A warning counts the entries whose field is missing or of another type.",
+            "name:nocase ignores upper and lower case. 'note is empty' finds a field that is missing, null or ''.",
             "",
             "On a terminal at most 1,000 rows are shown, unless --limit says otherwise. 'receipt --sequence N'",
             "proves an entry that was found. It does not prove that nothing else fits.",

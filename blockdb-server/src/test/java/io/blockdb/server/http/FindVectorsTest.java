@@ -179,7 +179,7 @@ class FindVectorsTest {
     }
 
     private String text() {
-        return any("x|xy|X||é|\uffee|\ud83d\ude00|it is|true");
+        return any("x|xy|X||é|É|ß|Ss|ΟΣ|σ|İ|\uffee|\ud83d\ude00|it is|true");
     }
 
     private String value(int depth) {
@@ -211,9 +211,12 @@ class FindVectorsTest {
         Supplier<String> literal = () -> type.equals(":time")
                 ? "'" + time() + "'"
                 : !type.isEmpty() || random.nextBoolean() ? number() : mostly("'" + text() + "'", "true|false");
-        return switch (random.nextInt(8)) {
+        return switch (random.nextInt(11)) {
             case 0 -> path() + any(" contains | starts with | not contains ") + "'" + text() + "'";
             case 1 -> path() + type + any(" in (| not in (| IN(") + several(3, ", ", literal) + ")";
+            case 2 -> path() + type + mostly(" is empty| IS NOT empty", " is| is not 1");
+            case 3, 4 ->
+                path() + ":nocase" + any(" = | != | >= | contains | starts with ") + mostly("'" + text() + "'", "1");
             default -> path() + type + mostly(" >= | < |<=| > |=| != |<>", " == | =< | ") + literal.get();
         };
     }

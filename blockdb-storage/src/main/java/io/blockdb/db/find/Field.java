@@ -1,6 +1,7 @@
 package io.blockdb.db.find;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
@@ -20,7 +21,11 @@ record Field(List<String> path, Conversion as) {
         /** Numbers, and texts that are numbers. */
         NUMBER(":number"),
         /** Texts that are dates or times, such as 2026-06-30 or 2026-06-30T23:59:59Z. */
-        TIME(":time");
+        TIME(":time"),
+        /** Texts, as {@link Field#foldCase} changes them. Only for conditions. */
+        NO_CASE(":nocase"),
+        /** True for anything but null and the empty text. Only for the condition {@code is empty}. */
+        PRESENCE("");
 
         private final String suffix;
 
@@ -32,6 +37,29 @@ record Field(List<String> path, Conversion as) {
     /** Copies the path. */
     public Field {
         path = List.copyOf(path);
+    }
+
+    /** Whether an index can have this field. Versions of Java know different letters, so no file has folded texts. */
+    boolean isIndexable() {
+        return as != Conversion.NO_CASE && as != Conversion.PRESENCE;
+    }
+
+    /** The same text for all that differ only in case. On a whole text, the JDK's methods can take quadratic time. */
+    static String foldCase(String text) {
+        StringBuilder folded = new StringBuilder(text.length());
+        text.codePoints().forEach(each -> {
+            if (each < 0x80) {
+                folded.append(Character.toUpperCase((char) each));
+            } else {
+                folded.append(Character.toString(each).toLowerCase(Locale.ROOT).toUpperCase(Locale.ROOT));
+            }
+        });
+        return folded.toString();
+    }
+
+    /** A text in the form in which this field compares it. */
+    String compared(String text) {
+        return as == Conversion.NO_CASE ? foldCase(text) : text;
     }
 
     static boolean isPlain(int character) {

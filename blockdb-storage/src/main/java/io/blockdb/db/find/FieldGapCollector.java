@@ -117,7 +117,7 @@ public final class FieldGapCollector {
         for (int i = 0; i < counts.size(); i++) {
             Count count = counts.get(i);
             count.known |= count.seen != FieldState.NOTHING;
-            if (i >= needed || count.seen == FieldState.USABLE) {
+            if (i >= needed || count.seen == FieldState.USABLE || count.field.as() == Field.Conversion.PRESENCE) {
                 continue;
             }
             boolean missing = count.seen == FieldState.NOTHING || count.seen == FieldState.NULL;

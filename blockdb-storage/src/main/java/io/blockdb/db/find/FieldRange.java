@@ -22,6 +22,11 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
         return new FieldRange(field, FIRST, null);
     }
 
+    /** The condition {@code is not empty}. */
+    static FieldRange present(Field field) {
+        return new FieldRange(new Field(field.path(), Field.Conversion.PRESENCE), OrderedEncoding.bool(true), null);
+    }
+
     /** Reads what follows the field in a comparison, such as {@code >= 1000}. */
     static FieldRange read(Field field, QueryTokenizer in) {
         if (in.take("starts with")) {
@@ -32,7 +37,7 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
         boolean above = !below && in.take(">");
         boolean equal = in.take("=");
         if (!below && !above && !equal) {
-            throw in.expected("=, !=, <, <=, >, >=, 'in', 'contains' or 'starts with'");
+            throw in.expected("=, !=, <, <=, >, >=, 'in', 'contains', 'starts with' or 'is empty'");
         }
         FieldRange value = equalTo(field, in);
         byte[] type = {value.from[0]};
@@ -45,23 +50,26 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
 
     /** Reads the text that a field has at its beginning, or anywhere. */
     static String text(Field field, QueryTokenizer in) {
-        if (field.as() != Field.Conversion.VALUE || !in.isQuoted()) {
+        if (field.as() == Field.Conversion.NUMBER || field.as() == Field.Conversion.TIME || !in.isQuoted()) {
             throw in.expected("a text in quotes, and a field without a type,");
         }
         String text = in.quoted();
         in.skipSpace();
-        return text;
+        return field.compared(text);
     }
 
     /** Reads a value. A date is equal to every time of its day. */
     static FieldRange equalTo(Field field, QueryTokenizer in) {
         boolean isText = in.isQuoted();
+        if (!isText && field.as() == Field.Conversion.NO_CASE) {
+            throw in.expected("a text in quotes");
+        }
         String word = isText ? in.quoted() : in.word();
         try {
             byte[] value = switch (field.as()) {
                 case TIME -> OrderedEncoding.time(FieldTimeParser.micros(word));
                 case NUMBER -> number(word);
-                case VALUE -> isText ? OrderedEncoding.text(word) : plain(word);
+                case VALUE, NO_CASE, PRESENCE -> isText ? OrderedEncoding.text(field.compared(word)) : plain(word);
             };
             in.skipSpace();
             boolean isDay = field.as() == Field.Conversion.TIME && FieldTimeParser.isDate(word);

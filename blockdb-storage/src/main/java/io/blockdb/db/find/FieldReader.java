@@ -183,9 +183,16 @@ final class FieldReader {
     }
 
     private byte @Nullable [] encode(JsonParser json, JsonToken token, Field.Conversion as) throws IOException {
+        if (as == Field.Conversion.PRESENCE) {
+            boolean empty = token == JsonToken.VALUE_NULL
+                    || token == JsonToken.START_ARRAY
+                    || (token == JsonToken.VALUE_STRING && json.getTextLength() == 0);
+            return empty ? null : OrderedEncoding.bool(true);
+        }
         try {
             return switch (token) {
-                case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> as == Field.Conversion.TIME ? null : number(json);
+                case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
+                    as == Field.Conversion.TIME || as == Field.Conversion.NO_CASE ? null : number(json);
                 case VALUE_STRING -> text(json.getText(), as);
                 case VALUE_TRUE, VALUE_FALSE ->
                     as == Field.Conversion.VALUE ? OrderedEncoding.bool(token == JsonToken.VALUE_TRUE) : null;
@@ -219,7 +226,8 @@ final class FieldReader {
 
     private byte[] text(String text, Field.Conversion as) {
         return switch (as) {
-            case VALUE -> OrderedEncoding.text(text);
+            case VALUE, PRESENCE -> OrderedEncoding.text(text);
+            case NO_CASE -> OrderedEncoding.text(Field.foldCase(text));
             case NUMBER -> decimal(text.strip());
             case TIME -> OrderedEncoding.time(plainTimes ? FieldTimeParser.micros(text) : TimeText.parse(text));
         };

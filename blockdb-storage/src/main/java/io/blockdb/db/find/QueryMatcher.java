@@ -127,6 +127,9 @@ public final class QueryMatcher {
         Leaf leaf = new Leaf(test, test instanceof FieldRange range ? range.type() : OrderedEncoding.TEXT);
         Field field = test instanceof FieldRange range ? range.field() : ((WhereClause.Contains) test).field();
         use(byField, field, leaf.type).leaves.add(leaf);
+        if (field.as() == Field.Conversion.PRESENCE) {
+            return () -> leaf.state == TRUE ? TRUE : FALSE;
+        }
         return () -> leaf.state;
     }
 
@@ -164,7 +167,7 @@ public final class QueryMatcher {
             if (leaf.state != TRUE && leaf.type == value[0]) {
                 work.accept(1 + value.length / 64);
                 boolean holds = leaf.test instanceof WhereClause.Contains contains
-                        ? reader.text().contains(contains.part())
+                        ? contains.field().compared(reader.text()).contains(contains.part())
                         : ((FieldRange) leaf.test).contains(value);
                 leaf.state = holds ? TRUE : FALSE;
             }

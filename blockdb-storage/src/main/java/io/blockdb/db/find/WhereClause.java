@@ -44,7 +44,7 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
         Map<Field, FieldRange> ranges = new LinkedHashMap<>();
         List<Expression> rest = new ArrayList<>();
         for (Expression test : conjuncts(whole)) {
-            if (test instanceof FieldRange range) {
+            if (test instanceof FieldRange range && range.field().isIndexable()) {
                 ranges.put(range.field(), range);
             } else {
                 rest.add(test);
@@ -54,6 +54,7 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
             // A choice of values lies between the first and the last of them, so an index of the field helps.
             if (test instanceof Junction choice
                     && choice.tests.get(0) instanceof FieldRange first
+                    && first.field().isIndexable()
                     && choice.tests.stream().allMatch(first::isAlike)) {
                 ranges.putIfAbsent(
                         first.field(),
@@ -109,6 +110,14 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
             return new Not(single(in, depth + 1));
         }
         Field field = in.field();
+        if (field.as() == Field.Conversion.VALUE && in.take(":nocase")) {
+            field = new Field(field.path(), Field.Conversion.NO_CASE);
+        }
+        if (in.take("is")) {
+            boolean negated = in.take("not");
+            in.expect("empty", "'empty' or 'not empty'");
+            return negated ? FieldRange.present(field) : new Not(FieldRange.present(field));
+        }
         if (in.take("!=") || in.take("<>")) {
             return new Not(FieldRange.equalTo(field, in));
         }

@@ -66,6 +66,9 @@ class QueryMatcherTest {
                 "lines.sku = 'y2' and lines.count = 2",
                 "\"a.b\" = 1",
                 "'customer'.\"id\" = 17",
+                "note is empty and missing is empty and paid is not empty and tags is not empty",
+                "customer.name:nocase = 'o''NEIL' and Größe:nocase in ('Ü')",
+                "tags:nocase contains 'Ew' and lines.sku:nocase starts with 'Y'",
                 "Größe >= 'u'"
             })
     void found(String where) {
@@ -94,6 +97,8 @@ class QueryMatcherTest {
                 "lines.count > 2 and lines.count < 9",
                 "tags > 'eu' and tags < 'new'",
                 "a.b = 1",
+                "customer is empty or total is empty or note is not empty",
+                "tags:nocase != 'EU' or total:nocase != 'x'",
                 "empty = 1"
             })
     void notFound(String where) {
@@ -128,15 +133,15 @@ class QueryMatcherTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "customer.id | expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 12, found the end",
-                "customer.id is 17 | expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 13, found 'is 17'",
+                "customer.id | expected =, !=, <, <=, >, >=, 'in', 'contains', 'starts with' or 'is empty' at character 12, found the end",
+                "customer.id is 17 | expected 'empty' or 'not empty' at character 16, found '17'",
                 "total >= 12,400 | expected 'and', 'or' or the end at character 12, found ',400'",
                 "(a = 1 or b = 2 | expected 'and', 'or' or ) at character 16, found the end",
                 "a in 1 | expected a list of values in parentheses at character 6, found '1'",
                 "city = Basel | expected a number, true, false or a text in quotes at character 8, found 'Basel'",
                 "city = 'Basel | expected a closing ' for the text at character 8, found ''Basel'",
                 "total:number = '1 EUR' | expected a number at character 23, found the end",
-                "total:money = 1 | expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 6, found ':money = 1'",
+                "total:money = 1 | expected =, !=, <, <=, >, >=, 'in', 'contains', 'starts with' or 'is empty' at character 6, found ':money = 1'",
                 "= 1 | expected the name of a field (in quotes if it has special characters) at character 1, found '="
                         + " 1'",
                 "total starts with 1 | expected a text in quotes, and a field without a type, at character 19, found"

@@ -5,6 +5,7 @@ import io.blockdb.ledger.LedgerOptions;
 import io.blockdb.proof.KeyHolder;
 import io.blockdb.proof.Origin;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -477,6 +478,11 @@ public final class Options implements Cloneable {
     /** The file system, clock and randomness to use. */
     public Environment environment() {
         return environment;
+    }
+
+    /** A copy that takes the times of blocks and of expiry from another clock, for tests and simulations. */
+    public Options withClock(InstantSource calendar) {
+        return withEnvironment(environment.withCalendar(calendar));
     }
 
     /** A copy with {@link #environment} set. */

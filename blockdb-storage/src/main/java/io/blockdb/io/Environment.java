@@ -24,6 +24,22 @@ public record Environment(FileSystem fileSystem, Clock clock, Randomness randomn
         return new Environment(new DiskFileSystem(), ProcessClock.SYSTEM, new SecureRandom()::nextBytes);
     }
 
+    /** A copy with another source of the current time. It measures elapsed time as before. */
+    public Environment withCalendar(InstantSource calendar) {
+        Clock replaced = new Clock() {
+            @Override
+            public long micros() {
+                return ChronoUnit.MICROS.between(Instant.EPOCH, calendar.instant());
+            }
+
+            @Override
+            public long nanos() {
+                return clock.nanos();
+            }
+        };
+        return new Environment(fileSystem, replaced, randomness);
+    }
+
     /** The time. Implementations are thread-safe. */
     @FunctionalInterface
     public interface Clock {

@@ -5,6 +5,7 @@ import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.OneShotDatabaseProvider;
+import io.blockdb.cli.demo.DemoUsers.Author;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.DemoServers;
 import io.blockdb.cli.frame.RemoteDatabaseProvider;
@@ -16,6 +17,7 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -72,7 +74,11 @@ public final class DemoCommand extends BaseCommand {
             var server = RemoteDatabaseProvider.required(root(), "demo");
             boolean logins = Boolean.TRUE.equals(
                     server.fetchReport("/api/v1/auth/whoami").get("auth_enabled"));
-            explain(format, server.address(), fill(server, url, logins), List.of());
+            explain(
+                    format,
+                    server.address(),
+                    fill(server, url, logins),
+                    List.of("All entries are dated today, because a running server keeps its own clock."));
         }
         return ExitCode.DONE;
     }
@@ -84,20 +90,13 @@ public final class DemoCommand extends BaseCommand {
         }
         try (DemoServers servers = new DemoServers(session().cancellation())) {
             Path data = given == null ? servers.directory().resolve("data") : given.toAbsolutePath();
-            Principal[] admin = new Principal[1];
-            String token = new OneShotDatabaseProvider(data, root().options(), messages()).writing(db -> {
-                admin[0] = db.accounts().add(ADMIN, List.of(Grant.of(Role.ADMIN)));
-                return DemoUsers.token(db, admin[0]);
-            });
+            String password = fill(data);
             String url = servers.awaitUrl(servers.start(
                     "server",
                     HEAP_MB,
                     Map.of("BLOCKDB_AUTH_ENABLED", "true"),
                     "--port=" + chosen,
                     "--data-dir=" + data));
-            Database server = connect(url, token);
-            String password = fill(server, url, true);
-            server.accounts().setPassword(admin[0].id(), password.toCharArray());
             String end = given == null
                     ? "Ctrl-C stops the server and deletes its data."
                     : "Ctrl-C stops the server. To start it again: BLOCKDB_AUTH_ENABLED=true blockdb-server --data-dir "
@@ -131,15 +130,28 @@ public final class DemoCommand extends BaseCommand {
         }
     }
 
-    private Database connect(String url, String token) throws IOException {
-        return root().serverSettings().connect(url, session(), token);
+    /** Writes the books to a new directory, each entry at its invented time. Returns the password of all users. */
+    private String fill(Path data) throws IOException {
+        DemoClock clock = new DemoClock();
+        return new OneShotDatabaseProvider(data, root().options().withClock(clock), messages()).loading(db -> {
+            Principal admin = db.accounts().add(ADMIN, List.of(Grant.of(Role.ADMIN)));
+            DemoUsers users = DemoUsers.create(new Author(db, admin.id()), user -> new Author(db, user.id()));
+            new DemoDataWriter(users, clock).write();
+            // The last block has the real time. A server warns of a ledger that ended long ago.
+            clock.set(LocalDateTime.MAX);
+            db.accounts().setPassword(admin.id(), users.password().toCharArray());
+            return users.password();
+        });
     }
 
-    /** Writes the books, and returns the staff's password; empty if the server has no logins. */
-    private String fill(Database admin, String url, boolean logins) throws IOException {
-        DemoDataWriter.checkAbsent(admin);
-        DemoUsers users = logins ? DemoUsers.create(admin, token -> connect(url, token)) : DemoUsers.anonymous(admin);
-        new DemoDataWriter(users).write();
+    /** Writes the books to a server, and returns the staff's password; empty if the server has no logins. */
+    private String fill(Database server, String url, boolean logins) throws IOException {
+        DemoDataWriter.checkAbsent(server);
+        Author admin = new Author(server, "");
+        DemoUsers.Connector connector =
+                user -> new Author(root().serverSettings().connect(url, session(), DemoUsers.token(server, user)), "");
+        DemoUsers users = logins ? DemoUsers.create(admin, connector) : DemoUsers.anonymous(admin);
+        new DemoDataWriter(users, null).write();
         return users.password();
     }
 
@@ -157,7 +169,8 @@ public final class DemoCommand extends BaseCommand {
                 out().line("  password  " + password);
             }
             out().line("");
-            out().line("Somebody has changed one of the payments of acme in March 2026. Find out who.");
+            out().line(
+                            "The first quarter closed on 31 March 2026. Who changed a payment later, and who deleted an invoice?");
             if (!password.isEmpty()) {
                 out().line("The bookkeeper " + DemoUsers.BOOKKEEPER + " has the same password, and may write.");
             }

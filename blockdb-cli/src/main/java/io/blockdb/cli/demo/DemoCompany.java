@@ -9,8 +9,10 @@ import java.util.Random;
 
 /** The customers and sales of an invented print shop. They are the same in each run. */
 final class DemoCompany {
-    static final YearMonth FIRST_MONTH = YearMonth.of(2026, 1);
-    static final int MONTHS = 6;
+    static final LocalDate FIRST_DAY = LocalDate.of(2026, 1, 2);
+
+    /** The shop closes for Christmas. */
+    static final LocalDate LAST_DAY = LocalDate.of(2026, 12, 18);
 
     static final Customer ACME = new Customer("acme", "Acme Tools Ltd", "Dublin", "IE", 30);
     static final Customer BOREALIS = new Customer("borealis", "Borealis Outdoor Oy", "Tampere", "FI", 30);
@@ -79,7 +81,7 @@ final class DemoCompany {
         List<Sale> sales = new ArrayList<>();
         for (int i = 0; i < 180; i++) {
             Customer customer = i % 6 == 0 ? ACME : CUSTOMERS.get(1 + random.nextInt(CUSTOMERS.size() - 1));
-            LocalDate issued = FIRST_MONTH.atDay(2).plusDays(i);
+            LocalDate issued = FIRST_DAY.plusDays(i * 35 / 18);
             LocalDate paid = issued.plusDays(5L + random.nextInt(customer.termsDays()));
             long cents = 9_000 + 10L * random.nextInt(200) * random.nextInt(250);
             sales.add(new Sale(

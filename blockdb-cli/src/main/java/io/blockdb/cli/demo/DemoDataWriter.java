@@ -6,6 +6,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.demo.DemoCompany.Customer;
 import io.blockdb.cli.demo.DemoCompany.Sale;
+import io.blockdb.cli.demo.DemoUsers.Author;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
@@ -18,11 +19,12 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalDate;
-import java.time.YearMonth;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** Writes half a year of the company's business, with one of each event that an auditor looks for. */
+/** Writes a year of the company's business, with one of each event that an auditor looks for. */
 final class DemoDataWriter {
     static final TableName CUSTOMERS = TableName.of("customers");
     static final TableName INVOICES = TableName.of("invoices");
@@ -37,11 +39,21 @@ final class DemoDataWriter {
             new Sale(DemoCompany.BOREALIS, 2182, 1899, "Posters", 86_450, day(3, 20), day(4, 14));
     private static final Sale BY_HAND =
             new Sale(DemoCompany.ACME, 2183, 1901, "Labels", 215_000, day(6, 12), day(6, 30));
+    private static final Sale DELETED =
+            new Sale(DemoCompany.COBALT, 2184, 0, "Packaging", 735_000, day(3, 24), LocalDate.MAX);
 
     private final DemoUsers users;
+    private final @Nullable DemoClock clock;
 
-    DemoDataWriter(DemoUsers users) {
+    /** Something that happens once, in the evening of its day. */
+    private interface Incident {
+        void write() throws IOException;
+    }
+
+    /** @param clock that of the database; null if it has a real one */
+    DemoDataWriter(DemoUsers users, @Nullable DemoClock clock) {
         this.users = users;
+        this.clock = clock;
     }
 
     /** Throws if the database has a table of the books. */
@@ -63,50 +75,82 @@ final class DemoDataWriter {
         WriteBatch customers = new WriteBatch();
         DemoCompany.CUSTOMERS.forEach(customer -> put(customers, CUSTOMERS, customer.id(), customer.json()));
         users.bookkeeper().write(customers);
-        letADraftExpire();
 
         List<Sale> sales = new ArrayList<>(DemoCompany.sales());
-        sales.addAll(List.of(CHANGED, DOUBLED));
-        for (int i = 0; i < DemoCompany.MONTHS; i++) {
-            book(DemoCompany.FIRST_MONTH.plusMonths(i), sales);
+        sales.addAll(List.of(CHANGED, DOUBLED, DELETED));
+        Map<LocalDate, Incident> incidents = incidents();
+        LocalDate unbooked = DemoCompany.FIRST_DAY;
+        for (LocalDate day = unbooked; !day.isAfter(DemoCompany.LAST_DAY); day = day.plusDays(1)) {
+            Incident incident = incidents.get(day);
+            // With a real clock all days get one date, so a few large batches are enough.
+            if (clock != null || incident != null || day.equals(DemoCompany.LAST_DAY)) {
+                book(unbooked, day, sales);
+                unbooked = day.plusDays(1);
+            }
+            if (incident != null) {
+                setClock(day, 18);
+                incident.write();
+            }
         }
-
-        Sale changed = CHANGED.withPayment(CHANGED.payment(), 1_048_000);
-        users.clerk().write(put(new WriteBatch(), PAYMENTS, changed.paymentKey(), changed.paymentJson()));
-
-        Sale again = DOUBLED.withPayment(DOUBLED.payment() + 1, DOUBLED.cents());
-        users.bank().write(put(new WriteBatch(), PAYMENTS, again.paymentKey(), again.paymentJson()));
-        users.bookkeeper().write(new WriteBatch().delete(PAYMENTS, bytes(again.paymentKey())));
-
-        settleInATransaction(BY_HAND);
-        eraseACustomer();
-        users.admin()
-                .define(new Operation.PlaceHold(
-                        "tax-audit-2026", PAYMENTS, bytes("acme/"), "the tax office examines the payments of Acme"));
     }
 
-    /** The clerk writes the invoices of a month, the bank reports its payments, and the bookkeeper closes what is paid. */
-    private void book(YearMonth month, List<Sale> sales) throws IOException {
+    private Map<LocalDate, Incident> incidents() {
+        Sale lowered = CHANGED.withPayment(CHANGED.payment(), 1_048_000);
+        Sale again = DOUBLED.withPayment(DOUBLED.payment() + 1, DOUBLED.cents());
+        Operation hold = new Operation.PlaceHold(
+                "tax-audit-2026", PAYMENTS, bytes("acme/"), "the tax office examines the payments of Acme");
+        return Map.of(
+                day(4, 9), () -> users.clerk().write(payment(lowered)),
+                day(4, 14), () -> users.bank().write(payment(again)),
+                day(4, 15),
+                        () -> users.bookkeeper().write(new WriteBatch().delete(PAYMENTS, bytes(again.paymentKey()))),
+                day(5, 6), () -> users.clerk().write(new WriteBatch().delete(INVOICES, bytes(DELETED.invoiceKey()))),
+                day(6, 3), this::letADraftExpire,
+                day(6, 30), () -> settleInATransaction(BY_HAND),
+                day(9, 8), this::eraseACustomer,
+                day(11, 16), () -> users.admin().define(List.of(hold)));
+    }
+
+    /** The clerk writes the invoices of some days, the bank reports their payments, and the bookkeeper closes what is paid. */
+    private void book(LocalDate first, LocalDate last, List<Sale> sales) throws IOException {
         WriteBatch issued = new WriteBatch();
         WriteBatch received = new WriteBatch();
         WriteBatch closed = new WriteBatch();
         for (Sale sale : sales) {
-            if (YearMonth.from(sale.issued()).equals(month)) {
+            if (!sale.issued().isBefore(first) && !sale.issued().isAfter(last)) {
                 put(issued, INVOICES, sale.invoiceKey(), sale.invoiceJson("open"));
             }
-            if (YearMonth.from(sale.paid()).equals(month)) {
+            if (!sale.paid().isBefore(first) && !sale.paid().isAfter(last)) {
                 put(received, PAYMENTS, sale.paymentKey(), sale.paymentJson());
                 put(closed, INVOICES, sale.invoiceKey(), sale.invoiceJson("paid"));
             }
         }
-        users.clerk().write(issued);
-        users.bank().write(received);
-        users.bookkeeper().write(closed);
+        writeAt(last, 9, users.clerk(), issued);
+        writeAt(last, 11, users.bank(), received);
+        writeAt(last, 14, users.bookkeeper(), closed);
+    }
+
+    private void writeAt(LocalDate day, int hour, Author author, WriteBatch batch) throws IOException {
+        if (batch.size() > 0) {
+            setClock(day, hour);
+            author.write(batch);
+        }
+    }
+
+    /** Sets the clock to some time within an hour, which differs from day to day. */
+    private void setClock(LocalDate day, int hour) {
+        if (clock != null) {
+            clock.set(day.atTime(hour, 0).plusSeconds((day.getDayOfYear() + hour) * 1237L % 3600));
+        }
+    }
+
+    private static WriteBatch payment(Sale sale) {
+        return put(new WriteBatch(), PAYMENTS, sale.paymentKey(), sale.paymentJson());
     }
 
     private void letADraftExpire() throws IOException {
         Sale draft = new Sale(DemoCompany.COBALT, 0, 0, "Shop signs", 340_000, day(6, 3), day(6, 3));
-        long soon = users.clerk().expiryAfter(Duration.ofSeconds(1));
+        long soon = users.clerk().db().expiryAfter(clock == null ? Duration.ofSeconds(1) : Duration.ofDays(30));
         users.clerk()
                 .write(new WriteBatch()
                         .put(INVOICES, bytes("cobalt/2026-06/DRAFT-1"), bytes(draft.invoiceJson("draft")), soon));
@@ -114,8 +158,10 @@ final class DemoDataWriter {
 
     private void settleInATransaction(Sale sale) throws IOException {
         users.clerk().write(put(new WriteBatch(), INVOICES, sale.invoiceKey(), sale.invoiceJson("open")));
-        Tx tx = Task.await(
-                users.bookkeeper().writable().begin(new Tx.Options(null, "", false, Consistency.LINEARIZABLE)));
+        Tx tx = Task.await(users.bookkeeper()
+                .db()
+                .writable()
+                .begin(new Tx.Options(null, users.bookkeeper().id(), false, Consistency.LINEARIZABLE)));
         tx.put(PAYMENTS, bytes(sale.paymentKey()), bytes(sale.paymentJson()), 0);
         tx.put(INVOICES, bytes(sale.invoiceKey()), bytes(sale.invoiceJson("paid")), 0);
         Task.await(tx.commit(List.of(), Runnable::run));
@@ -128,13 +174,14 @@ final class DemoDataWriter {
                 .write(put(new WriteBatch(), CUSTOMERS, person.id(), person.json()))
                 .sequence();
         users.admin()
+                .db()
                 .maintenance()
                 .erase(
                         CUSTOMERS,
                         bytes(person.id()),
                         sequence,
                         "the customer asked for it under Article 17 GDPR",
-                        "",
+                        users.admin().id(),
                         null);
     }
 
@@ -147,6 +194,6 @@ final class DemoDataWriter {
     }
 
     private static LocalDate day(int month, int day) {
-        return LocalDate.of(DemoCompany.FIRST_MONTH.getYear(), month, day);
+        return LocalDate.of(DemoCompany.FIRST_DAY.getYear(), month, day);
     }
 }

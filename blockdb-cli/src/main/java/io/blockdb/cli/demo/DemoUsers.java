@@ -6,6 +6,9 @@ import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Accounts;
 import io.blockdb.cli.database.Database;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
+import io.blockdb.db.WriteBatch;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -13,11 +16,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Those who write the company's books. Each one has a connection, because a server takes the author from the token.
+ * Those who write the company's books.
  *
  * @param password that of the auditor and the bookkeeper; empty if there are no logins
  */
-record DemoUsers(Database admin, Database bookkeeper, Database clerk, Database bank, String password) {
+record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, String password) {
     static final String AUDITOR = "auditor";
     static final String BOOKKEEPER = "maria";
     private static final String CLERK = "jonas";
@@ -28,19 +31,30 @@ record DemoUsers(Database admin, Database bookkeeper, Database clerk, Database b
     /** No two of them look alike. */
     private static final String PASSWORD_LETTERS = "abcdefghjkmnpqrstuvwxyz23456789";
 
-    /** Connects to the server with a token. */
+    /** A directory records the id as the author. A server takes the author from the token of the connection. */
+    record Author(Database db, String id) {
+        Commit write(WriteBatch batch) throws IOException {
+            return db.write(batch.author(id));
+        }
+
+        void define(List<Operation> definitions) throws IOException {
+            db.writable().define(definitions, id);
+        }
+    }
+
+    /** Gives a principal its way to the database. */
     interface Connector {
-        Database with(String token) throws IOException;
+        Author as(Principal principal) throws IOException;
     }
 
     /** For a server without authentication, which records no authors. */
-    static DemoUsers anonymous(Database server) {
-        return new DemoUsers(server, server, server, server, "");
+    static DemoUsers anonymous(Author nobody) {
+        return new DemoUsers(nobody, nobody, nobody, nobody, "");
     }
 
     /** Adds the principals, unless one of their names is taken. */
-    static DemoUsers create(Database admin, Connector connector) throws IOException {
-        Accounts accounts = admin.accounts();
+    static DemoUsers create(Author admin, Connector connector) throws IOException {
+        Accounts accounts = admin.db().accounts();
         for (Principal known : accounts.principals()) {
             if (known.active() && List.of(AUDITOR, BOOKKEEPER, CLERK, BANK).contains(known.name())) {
                 throw new UsageException(
@@ -59,12 +73,7 @@ record DemoUsers(Database admin, Database bookkeeper, Database clerk, Database b
         String password = newPassword();
         accounts.setPassword(auditor.id(), password.toCharArray());
         accounts.setPassword(bookkeeper.id(), password.toCharArray());
-        return new DemoUsers(
-                admin,
-                connector.with(token(admin, bookkeeper)),
-                connector.with(token(admin, clerk)),
-                connector.with(token(admin, bank)),
-                password);
+        return new DemoUsers(admin, connector.as(bookkeeper), connector.as(clerk), connector.as(bank), password);
     }
 
     /** A token that lasts while the books are written. It is stored nowhere. */

@@ -10,6 +10,8 @@ import { contents, counted, fieldsOf, fieldValue, hexOf, keyOf, stored, timeOf }
  * @typedef {{part: Part, revisions: Revision[]}} Story
  */
 
+const COLUMNS_MAX = 8;
+
 /**
  * The revisions of each record, in the order of the keys.
  *
@@ -55,7 +57,7 @@ function whole(value) {
  * @param {Uint8Array | null} before
  * @param {Uint8Array} after
  */
-function difference(before, after) {
+export function difference(before, after) {
   const [old, now] = [fieldsOf(before), fieldsOf(after)];
   if (!old || !now) {
     return whole(after);
@@ -99,30 +101,100 @@ function missingValue(part, { erasure }) {
 const hasExpired = ({ expiresAt }, micros) => expiresAt !== 0 && expiresAt <= micros;
 
 /**
+ * What a revision has done, and the value that it has replaced.
+ *
+ * @param {Revision} revision
+ * @param {Revision | undefined} previous
+ */
+export function effectOf({ header, deleted }, previous) {
+  const before = previous && !previous.deleted && !hasExpired(previous, header.timestamp) ? previous : undefined;
+  return { verb: deleted ? "Deleted" : before ? "Changed" : "Created", before: before?.value ?? null };
+}
+
+/**
  * @param {Part} part
  * @param {Revision} revision
  * @param {Revision | undefined} previous
  */
 function eventOf(part, revision, previous) {
   const { header, deleted, value, expiresAt } = revision;
-  const before = previous && !previous.deleted && !hasExpired(previous, header.timestamp) ? previous : undefined;
+  const { verb, before } = effectOf(revision, previous);
   return html`<li>
     <p class="when">
       ${timeOf(header.timestamp)} <span class="aside">entry ${revision.sequence}, block ${header.height}</span>
     </p>
     <div>
-      <p><b>${deleted ? "Deleted" : before ? "Changed" : "Created"}</b> ${authorOf(part, revision.author)}</p>
-      ${deleted ? nothing : value ? difference(before?.value ?? null, value) : missingValue(part, revision)}
+      <p><b>${verb}</b> ${authorOf(part, revision.author)}</p>
+      ${deleted ? nothing : value ? difference(before, value) : missingValue(part, revision)}
       ${expiresAt ? html`<p class="aside">Valid until ${timeOf(expiresAt)}</p>` : nothing}
     </div>
   </li>`;
 }
 
-/** @param {Story} story */
-export function recordOf({ part, revisions }) {
+/**
+ * What has become of a record; undefined if it has a value.
+ *
+ * @param {Story} story
+ */
+export function stateOf({ part, revisions }) {
   const last = revisions[revisions.length - 1];
   const erased = !last.value && (part.values || last.erasure);
-  const state = last.deleted ? "deleted" : hasExpired(last, part.made) ? "expired" : erased ? "erased" : undefined;
+  return last.deleted ? "deleted" : hasExpired(last, part.made) ? "expired" : erased ? "erased" : undefined;
+}
+
+/** @param {Story} story */
+export const isUnchanged = (story) => story.revisions.length === 1 && !stateOf(story);
+
+/** @type {(part: Part, id: string) => unknown} */
+export const nameOf = ({ names }, id) => (id ? stored(names.get(id) ?? id) : html`<i>not recorded</i>`);
+
+/**
+ * A table whose rows are named by their first cells.
+ *
+ * @param {string} label
+ * @param {unknown[]} head
+ * @param {unknown[][]} rows
+ * @param {(column: number) => string} [classOf]
+ */
+export function tableOf(label, head, rows, classOf = () => "") {
+  const row = (/** @type {unknown[]} */ [name, ...cells]) =>
+    html`<tr><th scope="row">${name}</th>${cells.map((cell, i) => html`<td class=${classOf(i + 1)}>${cell}</td>`)}</tr>`;
+  return html`<div class="grid" role="region" aria-label=${label} tabindex="0">
+    <table>
+      <thead><tr>${head.map((name, i) => html`<th scope="col" class=${classOf(i)}>${name}</th>`)}</tr></thead>
+      <tbody>${rows.map(row)}</tbody>
+    </table>
+  </div>`;
+}
+
+/**
+ * A row for each record that has one revision. Fields get columns if these fit on paper.
+ *
+ * @param {Story[]} stories at least one
+ */
+export function unchangedOf(stories) {
+  const all = stories.map(({ revisions }) => fieldsOf(revisions[0].value));
+  const found = [...new Set(all.flatMap((fields) => [...(fields?.keys() ?? [])]))];
+  const names = all.every(Boolean) && found.length <= COLUMNS_MAX ? found : [];
+  const rows = stories.map(({ part, revisions: [{ key, value, header, author, sequence, expiresAt }] }, i) => [
+    html`${keyOf(key)}${expiresAt ? html`<p class="aside">Valid until ${timeOf(expiresAt)}</p>` : nothing}`,
+    ...(names.length > 0
+      ? names.map((name) => fieldValue(all[i]?.get(name) ?? ""))
+      : [value ? whole(value) : html`<i>withheld</i>`]),
+    timeOf(header.timestamp).replace(" UTC", ""),
+    nameOf(part, author),
+    sequence,
+  ]);
+  const head = ["Key", ...(names.length > 0 ? names.map(stored) : ["Value"]), "Written (UTC)", "By", "Entry"];
+  const numeric = names.map((name) => all.every((fields) => /^-?\d/.test(fields?.get(name) ?? "0")));
+  return tableOf("Unchanged records", head, rows, (i) => (numeric[i - 1] || i === head.length - 1 ? "number" : ""));
+}
+
+/** @param {Story} story */
+export function recordOf(story) {
+  const { part, revisions } = story;
+  const last = revisions[revisions.length - 1];
+  const state = stateOf(story);
   return html`<section class="record">
     <header>
       <h3>${keyOf(last.key)}</h3>

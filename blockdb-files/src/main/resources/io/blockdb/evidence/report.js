@@ -2,7 +2,8 @@
 
 import { Refused, Unreadable } from "blockdb/verifier";
 import { html, nothing } from "lit-html";
-import { recordOf, storiesOf } from "./records.js";
+import { isUnchanged, recordOf, storiesOf, unchangedOf } from "./records.js";
+import { summaryOf } from "./summary.js";
 import { counted, hexOf, keyOf, stored, textOf, timeOf } from "./values.js";
 
 export { contents, keyOf, stored } from "./values.js";
@@ -79,7 +80,7 @@ function outcomeOf({ complete, values, oneKey, key, parts }, check) {
   return html`<section class="outcome ${check === "sealed" || !(any || complete) ? "doubtful" : "valid"}" role="status">
     <h2>${check === "itself" ? "This file has passed its own check" : "Proved: The evidence is valid for your key"}</h2>
     <ul>
-      ${any ? point(true, "Unchanged.", `Each revision below is in the signed ledger, with its ${values ? "value, " : ""}time and author.`) : nothing}
+      ${any ? point(true, "Genuine.", `Each revision below is in the signed ledger, with its ${values ? "value, " : ""}time and author.`) : nothing}
       ${
         complete
           ? point(true, "Nothing is missing.", `The proofs show that the ledger had no other ${what}.`)
@@ -179,6 +180,8 @@ export function reportOf(evidence, check) {
   const { table, oneKey, key, parts } = evidence;
   const stories = storiesOf(evidence);
   const revisions = parts.reduce((sum, part) => sum + part.revisions.length, 0);
+  const unchanged = oneKey ? [] : stories.filter(isUnchanged);
+  const changed = stories.filter((story) => oneKey || !isUnchanged(story));
   const whole = key.length === 0;
   const subject = whole
     ? html`Table ${stored(table)}`
@@ -194,9 +197,11 @@ export function reportOf(evidence, check) {
         <span>Made ${timeOf(evidence.made)}</span>
       </p>
     </header>
-    ${outcomeOf(evidence, check)} ${check === "itself" ? cautionOf(evidence) : nothing}
-    <h2>${oneKey ? "History" : "Records and their histories"}</h2>
-    ${stories.length > 0 ? stories.map(recordOf) : html`<p class="aside">The file has no such record.</p>`}
+    ${outcomeOf(evidence, check)}
+    ${stories.length === 0 ? html`<p class="aside">The file has no such record.</p>` : oneKey ? nothing : summaryOf(stories, evidence.complete)}
+    ${check === "itself" ? cautionOf(evidence) : nothing}
+    ${changed.length > 0 ? html`<h2>${oneKey ? "History" : "Histories of the changed records"}</h2>${changed.map(recordOf)}` : nothing}
+    ${unchanged.length > 0 ? html`<h2>Unchanged records</h2>${unchangedOf(unchanged)}` : nothing}
     <h2>${parts.length > 1 ? "Ledgers" : "Ledger"} and anchors</h2>
     ${parts.map(ledgerOf)}
     <h2>What this file does not prove</h2>

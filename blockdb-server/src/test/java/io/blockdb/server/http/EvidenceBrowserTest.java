@@ -90,6 +90,7 @@ class EvidenceBrowserTest {
             shows(browser, "valid", "Nothing is missing.", "can lie about its own check", Evidence.fingerprint(key));
             shows(browser, "valid", change, "b" + MARKUP, "pay U+202E021", "ff 00", "{\"twice\":1,\"twice\":2}");
             shows(browser, "valid", "Value erased by eve", "she asked");
+            shows(browser, "valid", "9,007,199,254,740,993 in only 1 of 5 records", "Unchanged records");
             assertEquals(0L, browser.evaluate("document.images.length"));
             assertEquals(List.of(), browser.complaints());
             browser.open(saved(unproved).toUri().toString());

@@ -1,0 +1,139 @@
+// The summary of checked evidence: how many records it has, their totals, and who has changed what.
+
+import { html, nothing } from "lit-html";
+import { difference, effectOf, isUnchanged, nameOf, stateOf, tableOf } from "./records.js";
+import { counted, fieldsOf, keyOf, stored, timeOf } from "./values.js";
+
+/**
+ * @typedef {import("./records.js").Story} Story
+ * @typedef {ReturnType<typeof eventsOf>} Events
+ */
+
+const CHANGES_SHOWN = 10;
+const TOTALS_SHOWN = 12;
+const VERBS = ["Created", "Changed", "Deleted", "Erased"];
+
+/** A number in JSON, also in quotes, as a CSV import writes it. With a leading zero it is rather a code. */
+const AMOUNT = /^"?(-?(?:0|[1-9]\d{0,99}))(?:\.(\d{1,100}))?(?:e([+-]?\d\d?))?"?$/i;
+
+/**
+ * The amounts in each field of some values. An amount is its units, divided by 10 to the power of its scale.
+ *
+ * @param {(Uint8Array | null)[]} values
+ */
+function amountsIn(values) {
+  /** @type {Map<string, {units: bigint, scale: number}[]>} */
+  const found = new Map();
+  for (const [name, json] of values.flatMap((value) => [...(fieldsOf(value) ?? [])])) {
+    const [, whole, fraction = "", exponent = "0"] = AMOUNT.exec(json) ?? [];
+    if (whole) {
+      const amounts = found.get(name) ?? [];
+      amounts.push({ units: BigInt(whole + fraction), scale: fraction.length - Number(exponent) });
+      found.set(name, amounts);
+    }
+  }
+  return found;
+}
+
+/**
+ * An exact sum. It says so if some records have no amount.
+ *
+ * @param {{units: bigint, scale: number}[]} amounts
+ * @param {number} records
+ */
+function sumOf(amounts, records) {
+  const scale = Math.max(0, ...amounts.map((one) => one.scale));
+  const sum = amounts.reduce((total, one) => total + one.units * 10n ** BigInt(scale - one.scale), 0n);
+  const [size, unit] = [sum < 0 ? -sum : sum, 10n ** BigInt(scale)];
+  const fraction = scale > 0 ? "." + String(size % unit).padStart(scale, "0") : "";
+  return html`<b>${amounts.length > 0 ? (sum < 0 ? "-" : "") + (size / unit).toLocaleString("en") + fraction : "none"}</b>
+    <span class="aside">in ${amounts.length < records ? `only ${amounts.length} of ` : ""}${counted(records, "record")}</span>`;
+}
+
+/** @param {Story[]} stories */
+function totalsOf(stories) {
+  const present = stories.filter((story) => (stateOf(story) ?? "erased") === "erased");
+  const first = amountsIn(stories.map(({ revisions }) => revisions[0].value));
+  const now = amountsIn(present.map(({ revisions }) => revisions[revisions.length - 1].value));
+  const names = [...new Set([...now.keys(), ...first.keys()])];
+  const rows = names
+    .slice(0, TOTALS_SHOWN)
+    .map((name) => [
+      stored(name),
+      sumOf(first.get(name) ?? [], stories.length),
+      sumOf(now.get(name) ?? [], present.length),
+    ]);
+  return rows.length === 0
+    ? nothing
+    : html`${tableOf("Totals", ["Sum of", "As first written", "When this file was made"], rows, (i) => (i ? "number" : ""))}
+        <p class="aside">
+          A sum adds the numbers of a field, whatever their units or currencies are.
+          ${names.length > rows.length ? `Not shown: the sums of ${counted(names.length - rows.length, "more field")}.` : nothing}
+        </p>`;
+}
+
+/**
+ * The writes and the erasures of a record.
+ *
+ * @param {Story} story
+ */
+function eventsOf({ part, revisions }) {
+  return revisions.flatMap((revision, i) => {
+    const { key, erasure } = revision;
+    const write = { part, key, entry: revision, first: i === 0, ...effectOf(revision, revisions[i - 1]) };
+    return erasure ? [write, { part, key, entry: erasure, first: false, verb: "Erased", before: null }] : [write];
+  });
+}
+
+/** @param {Events} events */
+function authorsOf(events) {
+  /** @type {Map<string, {name: unknown, counts: number[]}>} */
+  const authors = new Map();
+  for (const { part, entry, verb } of events) {
+    const id = part.names.has(entry.author) ? html`<span class="aside">${stored(entry.author)}</span>` : nothing;
+    const author = authors.get(entry.author) ?? {
+      name: html`${nameOf(part, entry.author)} ${id}`,
+      counts: VERBS.map(() => 0),
+    };
+    author.counts[VERBS.indexOf(verb)]++;
+    authors.set(entry.author, author);
+  }
+  const rows = [...authors.values()].map(({ name, counts }) => [name, ...counts.map((count) => count || "–")]);
+  return tableOf("Authors", ["Author", ...VERBS], rows, (i) => (i ? "number" : ""));
+}
+
+/** @param {Events} events */
+function changesOf(events) {
+  const rank = (/** @type {Events[number]} */ { verb }) => Number(verb === "Deleted" || verb === "Erased");
+  const changes = events
+    .filter(({ first }) => !first)
+    .sort((one, other) => rank(other) - rank(one) || other.entry.header.timestamp - one.entry.header.timestamp);
+  const rows = changes
+    .slice(0, CHANGES_SHOWN)
+    .map(({ part, key, entry: { value, author, header }, verb, before }) => [
+      keyOf(key),
+      value && fieldsOf(value) && fieldsOf(before) ? difference(before, value) : verb,
+      nameOf(part, author),
+      timeOf(header.timestamp),
+    ]);
+  const rest = `These are ${rows.length} of ${counted(changes.length, "change")}: first deletions and erasures, then the newest others. The histories below have all.`;
+  return html`${rows.length > 0 ? tableOf("Changes", ["Record", "Change", "By", "When"], rows) : nothing}
+    ${changes.length > rows.length ? html`<p class="aside">${rest}</p>` : nothing}`;
+}
+
+/**
+ * @param {Story[]} stories
+ * @param {boolean} complete whether it is proved that no revision is missing
+ */
+export function summaryOf(stories, complete) {
+  const counts = { records: stories.length, unchanged: 0, changed: 0, deleted: 0, expired: 0, erased: 0 };
+  for (const story of stories) {
+    counts[isUnchanged(story) ? "unchanged" : (stateOf(story) ?? "changed")]++;
+  }
+  const events = stories.flatMap(eventsOf);
+  return html`<h2>Summary${complete ? "" : " of the revisions in this file"}</h2>
+    <dl class="counts">
+      ${Object.entries(counts).map(([name, count]) => html`<div><dt>${name}</dt><dd>${count.toLocaleString("en")}</dd></div>`)}
+    </dl>
+    ${totalsOf(stories)} ${changesOf(events)} ${authorsOf(events)}`;
+}

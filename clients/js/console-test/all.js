@@ -1,7 +1,9 @@
 // The tests of the console in a real browser. They run in one process, because they share the servers.
 
 import "./job.js";
+import "./admin.js";
 import "./data.js";
+import "./lists.js";
 import "./import.js";
 import "./people.js";
 import "./sign-on.js";

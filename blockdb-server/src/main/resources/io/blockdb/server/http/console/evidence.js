@@ -2,6 +2,7 @@
 
 import { html } from "./lit/lit-html.js";
 import { action, download, stored } from "./parts.js";
+import { SEARCH_TIMEOUT } from "./server.js";
 import { counted } from "./text.js";
 
 /**
@@ -18,6 +19,48 @@ function save({ table, key, prefix = "" }, file) {
   download(words.join("-").slice(0, 80) + ".html", [file]);
 }
 
+/** @type {(page: Page, selection: Selection, label: string, make: () => string | Promise<string>) => unknown} */
+function choice(page, selection, label, make) {
+  const chosen = () => {
+    page.closeDialog();
+    page.act("Save evidence", async () => save(selection, await make()));
+  };
+  return html`<button type="button" @click=${chosen}>${label}</button>`;
+}
+
+/**
+ * On plain HTTP, the browser can neither check the file nor find the other keys that it shows.
+ *
+ * @param {Page} page
+ * @param {Selection} selection
+ */
+function offerUnchecked(page, selection) {
+  const { table, key, prefix = "" } = selection;
+  const chosen = { table, encoding: "base64", ...(key ? { key } : { prefix: new TextEncoder().encode(prefix) }) };
+  const file = (/** @type {boolean} */ complete) => () =>
+    page.db.requestText("evidence", {
+      query: { ...chosen, without_completeness: !complete },
+      timeout: SEARCH_TIMEOUT,
+      signal: page.signal,
+    });
+  page.dialog(
+    "This page cannot check the file",
+    html`<p>
+        Browsers check no proofs on a page from plain HTTP. The saved file checks itself when you open it. To be sure, give it
+        to <code>blockdb-cli check-evidence</code> with the owner’s key.
+      </p>
+      ${
+        key || prefix
+          ? html`<p>In a proved table, the proof that nothing is missing can show the keys of other records.</p>
+              <p class="row">
+                ${choice(page, selection, "Save with the proof", file(true))}
+                ${choice(page, selection, "Save without the proof", file(false))}
+              </p>`
+          : html`<p>${choice(page, selection, "Save the file", file(true))}</p>`
+      }`,
+  );
+}
+
 /**
  * The browser saves a file only if it passes the check with the client's keys and checkpoints. If it shows keys of other records,
  * the user decides first.
@@ -32,14 +75,6 @@ async function offer(page, selection) {
   if (revealedKeys.length === 0) {
     return save(selection, file);
   }
-  /** @type {(label: string, make: () => string | Promise<string>) => unknown} */
-  const choice = (label, make) => {
-    const chosen = () => {
-      page.closeDialog();
-      page.act("Save evidence", async () => save(selection, await make()));
-    };
-    return html`<button type="button" @click=${chosen}>${label}</button>`;
-  };
   page.dialog(
     "This file names other records",
     html`<p>
@@ -51,8 +86,8 @@ async function offer(page, selection) {
       </ul>
       <p>Without that proof the file names no other record. Then only the server’s signature says that nothing is missing.</p>
       <p class="row">
-        ${choice("Save with the proof", () => file)}
-        ${choice("Save without the proof", () => receipts.evidence({ ...asked, withoutCompleteness: true }))}
+        ${choice(page, selection, "Save with the proof", () => file)}
+        ${choice(page, selection, "Save without the proof", () => receipts.evidence({ ...asked, withoutCompleteness: true }))}
       </p>`,
   );
 }
@@ -66,5 +101,8 @@ async function offer(page, selection) {
 export function evidenceButton(page, selection) {
   return selection.table.startsWith("_")
     ? undefined
-    : action(page, "Save evidence", () => offer(page, selection), { sign: "save", primary: true });
+    : action(page, "Save evidence", () => (isSecureContext ? offer : offerUnchecked)(page, selection), {
+        sign: "save",
+        primary: true,
+      });
 }

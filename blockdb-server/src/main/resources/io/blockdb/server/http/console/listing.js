@@ -15,6 +15,7 @@ import { counted, digits } from "./text.js";
  * @typedef {import("./proofs.js").Source} Source
  * @typedef {import("./query.js").Query} Query
  * @typedef {import("./revisions.js").Table} Table
+ * @typedef {import("./proofs.js").Checked & {revised?: boolean}} Row
  * @typedef {{name: string | null, count: number, sum: string | null}} Group
  * @typedef {{groups: Group[], more: boolean, check: Check}} Totals
  */
@@ -29,6 +30,9 @@ const BYTES_MAX = 128 << 20;
 
 /** The most receipts that the browser fetches to search a table that is not proved. */
 const RECEIPTS_MAX = 1000;
+
+/** The server counts a large table in parts. A list asks for so many of them. */
+const COUNT_PAGES_MAX = 20;
 
 /** A proof of state takes a bound of this many bytes, whichever they are. */
 const BOUND_BYTES_MAX = 100;
@@ -79,15 +83,17 @@ function totalsOf(groups) {
 
 /** The records on the screen. */
 export class Listing {
-  /** @type {import("./proofs.js").Checked[]} */
+  /** @type {Row[]} */
   rows = [];
   more = false;
   /** @type {Check | undefined} */
   check;
   /** @type {Totals | undefined} */
   totals;
-  /** @type {number | undefined} That of all records, if it is known. */
+  /** @type {number | undefined} That of all records, if the browser has loaded them. */
   count;
+  /** @type {{count: number, more: boolean, busy: boolean} | undefined} Otherwise what the server has counted so far. */
+  serverCount;
   /** @type {Map<string, number>} For some fields, at least how many records have no usable value. */
   gaps = new Map();
   #page;
@@ -126,20 +132,75 @@ export class Listing {
     return withProofs(page, async (source) => {
       const listing = new Listing(page, source, table, query);
       listing.#pager = new Pager(await listing.#entries(SHOWN_AT_ONCE + 1));
-      await Promise.all([listing.showMore(), listing.#addUpOnServer()]);
+      await Promise.all([listing.showMore(page.lengths.get("records")), listing.#addUpOnServer()]);
+      if (listing.more && listing.count === undefined && page.user.reads(table.name)) {
+        listing.#countOnServer();
+      }
       return listing;
     });
   }
 
-  async showMore() {
+  async showMore(count = SHOWN_AT_ONCE) {
     const page = this.#page;
-    this.rows.push(...(await this.#pager.take(SHOWN_AT_ONCE, (entry) => checkedOf(page, this.#source, entry))));
+    const rowOf = async (/** @type {Entry} */ entry) => ({
+      ...(await checkedOf(page, this.#source, entry)),
+      revised: await this.#isRevised(entry),
+    });
+    this.rows.push(...(await this.#pager.take(count, rowOf)));
     this.more = this.#pager.more;
+    page.lengths.set("records", Math.max(this.rows.length, SHOWN_AT_ONCE));
+    const whole = this.#completeness();
+    if (this.more && this.count === undefined) {
+      whole.label += whole.state === "proved" ? " so far" : "";
+      whole.open?.push("How many records follow. Their number is the server’s word.");
+    }
     this.check = checkList(
       page,
       this.rows.map(({ check }) => check),
-      this.#completeness(),
+      whole,
     );
+  }
+
+  /**
+   * Whether the record has an earlier revision. That is as well proved as the list, so a server cannot hide a correction.
+   *
+   * @param {Entry} entry
+   */
+  async #isRevised({ table, key, sequence, ledgerId }) {
+    if (this.#table.policy !== "versioned" && !this.#states()) {
+      return false;
+    }
+    const db = this.#states() ?? this.#source.db;
+    const { value: first } = await db.history(key, { table, ledgerId, pageSize: 1, signal: this.#page.signal }).next();
+    return (first?.sequence ?? sequence) < sequence;
+  }
+
+  /** Counts in the background. The list is of use without the number, so a failure only leaves it incomplete. */
+  async #countOnServer() {
+    const { table, at, signal } = this.#asked(0);
+    const { where } = this.#search;
+    const asked = { table, where, prefix: this.#query.prefix || undefined, count: true };
+    const total = { count: 0, more: true, busy: true };
+    this.serverCount = total;
+    /** @type {{count: number, cursor: string | null} | undefined} */
+    let part;
+    for (let i = 0; i === 0 || (part?.cursor && i < COUNT_PAGES_MAX); i++) {
+      const query = { ...asked, ...(part?.cursor ? { cursor: part.cursor } : { at }) };
+      /** @type {Promise<typeof part>} */
+      const answer = this.#source.db.request(where ? "find" : "scan", { query, signal });
+      part = await answer.catch(() => undefined);
+      total.count += part?.count ?? 0;
+    }
+    Object.assign(total, { more: part?.cursor !== null, busy: false });
+    this.#page.redraw();
+  }
+
+  /** Such as "25 of 171 records". */
+  title() {
+    const { rows, more, count = this.serverCount?.count ?? 0 } = this;
+    return more && count > rows.length
+      ? `${digits(rows.length)} of ${this.serverCount?.more ? "at least " : ""}${counted(count, "record")}`
+      : (more ? "The first " : "") + counted(rows.length, "record");
   }
 
   /** All records of the list, also those that are not on the screen. They are the server's word. */

@@ -7,11 +7,12 @@ import { loginView } from "./login.js";
 import { Mismatch, unpinnedNotice } from "./marks.js";
 import { address } from "./page.js";
 import { heading, icon, notice } from "./parts.js";
+import { currentPosition, restorePosition, savePosition } from "./position.js";
 import { refusalView } from "./refusal.js";
 import { connect, logOut, whoAmI } from "./server.js";
 import { onLoginElsewhere } from "./session.js";
 import { explained } from "./text.js";
-import { contradiction, isPinned, openTrust } from "./trust.js";
+import { contradiction, isPinned, openTrust, PLAIN_HTTP } from "./trust.js";
 
 /**
  * @typedef {import("./server.js").User} User
@@ -21,6 +22,9 @@ import { contradiction, isPinned, openTrust } from "./trust.js";
  * @property {boolean} [unmarked] whether it has no marks
  * @property {(user: User) => boolean} [allowed] default: everybody
  */
+
+/** @type {Omit<Route, "load">} */
+const ADMIN = { section: "Admin", unmarked: true, allowed: (user) => user.isAdmin };
 
 /** @type {[string, Route][]} */
 const ROUTES = [
@@ -34,6 +38,9 @@ const ROUTES = [
     "import",
     { section: "Import", load: () => import("./import.js"), unmarked: true, allowed: (user) => user.writes() },
   ],
+  ["principals", { ...ADMIN, load: () => import("./admin-principals.js") }],
+  ["rules", { ...ADMIN, load: () => import("./admin-tables.js") }],
+  ["holds", { ...ADMIN, load: () => import("./admin-holds.js") }],
   ["trust", { section: "Trust", load: () => import("./pinning.js"), unmarked: true }],
 ];
 
@@ -114,7 +121,7 @@ function draw() {
       <footer class="within">
         <a href="check">Check a file</a><a href="docs">HTTP interface</a><span>All times are in UTC.</span>
       </footer>
-      <dialog aria-labelledby="dialog-title" closedby="any">
+      <dialog aria-labelledby="dialog-title" closedby="any" @close=${emptyDialog}>
         <div class="title">
           <h2 id="dialog-title">${dialog?.title}</h2>
           <button type="button" class="plain" aria-label="Close" @click=${closeDialog}>${icon("cross")}</button>
@@ -127,6 +134,14 @@ function draw() {
 
 function closeDialog() {
   document.querySelector("dialog")?.close();
+}
+
+/** A closed dialog keeps no password and no token. */
+function emptyDialog() {
+  if (!document.querySelector("dialog")?.open) {
+    shown.dialog = undefined;
+    draw();
+  }
 }
 
 let drawing = false;
@@ -160,6 +175,7 @@ function pageOf(user, params, signal) {
     user,
     redraw,
     reload: visit,
+    lengths: currentPosition().lengths,
     closeDialog,
     trust: () => (trust ??= openTrust(db, signal)),
     isBusy: (name) => busy.has(name),
@@ -248,11 +264,15 @@ async function viewOf(user, path, params, signal) {
   }
   const unpinned = route.unmarked || isPinned() ? undefined : page.trust().catch(() => undefined);
   const [view, trust] = [await (await route.load()).open(page), await unpinned];
+  if (!isSecureContext && !route.unmarked) {
+    return () => html`${notice("warn", PLAIN_HTTP)}${view()}`;
+  }
   return () => html`${trust ? unpinnedNotice(page, trust) : nothing}${view()}`;
 }
 
 /** Shows what the address says. The previous page stays until this one is loaded. */
 async function visit() {
+  savePosition();
   shown.visit.abort();
   shown.visit = new AbortController();
   const { signal } = shown.visit;
@@ -290,6 +310,7 @@ async function visit() {
     // The control that the user has used is gone.
     focus("h1");
   }
+  restorePosition();
   focus("[autofocus]");
 }
 

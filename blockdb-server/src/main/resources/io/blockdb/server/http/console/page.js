@@ -20,7 +20,8 @@ import { textOf } from "./text.js";
  * @property {(name: string) => boolean} isBusy
  * @property {(title: string, content: unknown) => void} dialog
  * @property {() => void} closeDialog
- * @property {() => void} reload opens the page again
+ * @property {() => Promise<void>} reload opens the page again
+ * @property {Map<string, number>} lengths how many rows each list shows. The browser's Back button brings them back
  */
 
 /**

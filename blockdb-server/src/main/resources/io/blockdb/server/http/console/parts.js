@@ -65,6 +65,41 @@ export function heading(title, { above = [], below, actions } = {}) {
 }
 
 /**
+ * Links between the pages of one subject.
+ *
+ * @param {string} current a name
+ * @param {Record<string, string>} addresses by their names
+ */
+export const tabs = (current, addresses) => html`<nav class="menu tabs" aria-label="Views">
+  ${Object.entries(addresses).map(
+    ([name, to]) => html`<a href=${to} aria-current=${name === current ? "page" : nothing}>${name}</a>`,
+  )}
+</nav>`;
+
+/**
+ * A field of a form with a list of options.
+ *
+ * @param {string} label
+ * @param {string} name
+ * @param {string[][]} options values, and their texts if these differ
+ * @param {string} [chosen] default: the first
+ */
+export const selectField = (label, name, options, chosen = options[0]?.[0]) => html`<label>${label}
+  <select name=${name} aria-label=${label}>
+    ${options.map(([value, text = value]) => html`<option value=${value} .selected=${value === chosen}>${visible(text)}</option>`)}
+  </select>
+</label>`;
+
+/**
+ * @param {unknown} label
+ * @param {string} name
+ * @param {boolean} checked
+ * @param {() => void} [changed]
+ */
+export const checkbox = (label, name, checked, changed) =>
+  html`<label class="checkbox"><input type="checkbox" name=${name} .checked=${checked} @change=${changed} />${label}</label>`;
+
+/**
  * @param {"info" | "good" | "warn" | "bad"} kind
  * @param {unknown} content
  * @param {Icon} [sign]

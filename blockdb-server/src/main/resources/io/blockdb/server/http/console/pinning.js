@@ -5,7 +5,16 @@ import { html, nothing } from "./lit/lit-html.js";
 import { fingerprintList } from "./marks.js";
 import { action, facts, heading, notice, saveButton, submitted } from "./parts.js";
 import { counted, explained } from "./text.js";
-import { contradiction, fingerprintsOf, pin, pinnedCheckpoints, pinnedKeys, servedKeys, unpin } from "./trust.js";
+import {
+  contradiction,
+  fingerprintsOf,
+  PLAIN_HTTP,
+  pin,
+  pinnedCheckpoints,
+  pinnedKeys,
+  servedKeys,
+  unpin,
+} from "./trust.js";
 
 /** @typedef {import("./page.js").Page} Page */
 
@@ -115,10 +124,8 @@ async function pinnedView(page, keys) {
 /** @type {import("./page.js").Open} */
 export async function open(page) {
   const keys = pinnedKeys();
-  const insecure =
-    "Browsers check proofs only on pages from HTTPS or localhost. Ask the administrator for such an address.";
   const view = !isSecureContext
-    ? () => notice("warn", insecure)
+    ? () => notice("warn", PLAIN_HTTP)
     : keys === undefined
       ? await unpinnedView(page)
       : await pinnedView(page, keys);

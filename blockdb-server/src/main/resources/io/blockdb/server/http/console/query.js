@@ -4,7 +4,7 @@ import { quote } from "./client/index.js";
 
 /**
  * @typedef {import("./fields.js").Kind} Kind
- * @typedef {"=" | "!=" | "<" | "<=" | ">" | ">=" | "contains" | "starts with"} Sign
+ * @typedef {"=" | "!=" | "<" | "<=" | ">" | ">=" | "contains" | "starts with" | "is empty" | "is not empty"} Sign
  * @typedef {{field: string, test: string, value: string}} Filter `test` is a name in TESTS
  * @typedef {object} Query
  * @property {string} prefix
@@ -14,9 +14,11 @@ import { quote } from "./client/index.js";
  * @property {boolean} descending
  * @property {string} sum a field
  * @property {string} group a field, perhaps with :day, :month or :year
+ * @property {boolean} nocase whether filters of texts ignore upper and lower case
+ * @property {string[]} columns the fields to show; empty for all
  */
 
-/** @type {Map<string, {kind: Kind, words: string, sign: Sign, input: string}>} What a filter can ask of a field. */
+/** @type {Map<string, {kind?: Kind, words: string, sign: Sign, input: string}>} What a filter can ask of a field. */
 export const TESTS = new Map([
   ["is", { kind: "text", words: "is", sign: "=", input: "text" }],
   ["not", { kind: "text", words: "is not", sign: "!=", input: "text" }],
@@ -33,6 +35,8 @@ export const TESTS = new Map([
   ["from", { kind: "date", words: "is on or after", sign: ">=", input: "date" }],
   ["until", { kind: "date", words: "is on or before", sign: "<=", input: "date" }],
   ["flag", { kind: "boolean", words: "is", sign: "=", input: "boolean" }],
+  ["empty", { words: "is empty", sign: "is empty", input: "none" }],
+  ["filled", { words: "is not empty", sign: "is not empty", input: "none" }],
 ]);
 
 /** @type {Record<string, [RegExp, string]>} An address may come from anybody, and its values go into a condition. */
@@ -57,7 +61,7 @@ export const typed = ({ field, kind }) => field + SUFFIXES[kind];
  * @param {string} name
  */
 export function split(name) {
-  const [, field, suffix = ""] = /^(.*?)(?::(number|time|day|month|year))?$/s.exec(name) ?? [];
+  const [, field, suffix = ""] = /^(.*?)(?::(number|nocase|time|day|month|year))?$/s.exec(name) ?? [];
   return { field, suffix };
 }
 
@@ -76,6 +80,8 @@ export function queryOf(params) {
     descending: params.has("descending"),
     sum: one("sum"),
     group: one("group"),
+    nocase: params.has("nocase"),
+    columns: params.getAll("column"),
   };
 }
 
@@ -83,12 +89,12 @@ export function queryOf(params) {
  * @param {string} table
  * @param {Query} query
  */
-export function paramsOf(table, { filters, descending, ...texts }) {
+export function paramsOf(table, { filters, columns, ...others }) {
   return new URLSearchParams([
     ["table", table],
-    ...Object.entries(texts).filter(([, text]) => text !== ""),
+    ...Object.entries(others).flatMap(([name, value]) => (value ? [[name, value === true ? "yes" : value]] : [])),
     ...filters.flatMap(({ field, test, value }) => Object.entries({ field, test, value })),
-    ...(descending ? [["descending", "yes"]] : []),
+    ...columns.map((field) => ["column", field]),
   ]);
 }
 
@@ -96,17 +102,21 @@ export function paramsOf(table, { filters, descending, ...texts }) {
  * The condition that a filter stands for. A date in a condition is its whole day.
  *
  * @param {Filter} filter
+ * @param {boolean} [nocase]
  */
-export function conditionOf({ field, test, value }) {
+export function conditionOf({ field, test, value }, nocase) {
   const known = TESTS.get(test);
   if (!known || !FIELD.test(field)) {
     throw new Error("a filter in the address is damaged: remove it");
   }
   const { kind, sign, input } = known;
+  if (!kind) {
+    return `${field} ${sign}`;
+  }
   if (FORMS[input]?.[0].test(value) === false) {
     throw new Error(`a filter needs ${FORMS[input][1]}, but has “${value}”`);
   }
-  const name = typed({ field, kind });
+  const name = kind === "text" && nocase ? `${field}:nocase` : typed({ field, kind });
   if (input !== "month") {
     return `${name} ${sign} ${kind === "text" ? quote(value) : value}`;
   }
@@ -121,12 +131,12 @@ export function conditionOf({ field, test, value }) {
  *
  * @param {Query} query
  */
-export function searchOf({ filters, sort, descending, group, sum }) {
+export function searchOf({ filters, sort, descending, group, sum, nocase }) {
   if ([split(sort).field, split(group).field, sum].some((field) => field !== "" && !FIELD.test(field))) {
     throw new Error("a field in the address is damaged: choose it again");
   }
   return {
-    where: filters.map(conditionOf).join(" and ") || undefined,
+    where: filters.map((filter) => conditionOf(filter, nocase)).join(" and ") || undefined,
     order: sort ? sort + (descending ? ":desc" : "") : undefined,
     groupBy: group || undefined,
     sum: sum ? sum + ":number" : undefined,

@@ -91,6 +91,18 @@ export function authorOf({ author, authorName }) {
 export const byAuthor = (revision) => (revision.author ? html`by ${authorOf(revision)}` : nothing);
 
 /**
+ * The tables of the clients that the user may see.
+ *
+ * @param {import("./page.js").Page} page
+ * @param {{sizes?: boolean}} [query]
+ */
+export async function tablesOf({ db, user, signal }, query) {
+  /** @type {Tables} */
+  const { tables } = await db.request("tables", { query, signal });
+  return tables.filter(({ name }) => user.sees(name) && !name.startsWith("_"));
+}
+
+/**
  * The table with a name, as the server describes it. It does not list its own tables.
  *
  * @param {import("./page.js").Page} page
@@ -126,7 +138,7 @@ export async function holdsOf({ db, user, signal }) {
 }
 
 /** @param {string} period such as "10y" */
-function inWords(period) {
+export function inWords(period) {
   const unit = { y: "year", d: "day", h: "hour", s: "second" }[period.slice(-1)];
   return unit ? counted(Number.parseInt(period, 10), unit) : period;
 }

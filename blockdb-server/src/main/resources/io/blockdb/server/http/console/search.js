@@ -3,7 +3,7 @@
 import { labelOf } from "./fields.js";
 import { live } from "./lit/directives/live.js";
 import { html, nothing } from "./lit/lit-html.js";
-import { icon, stored, submitted } from "./parts.js";
+import { checkbox, icon, stored, submitted } from "./parts.js";
 import { conditionOf, split, TESTS } from "./query.js";
 import { shortened, visible } from "./text.js";
 
@@ -66,6 +66,33 @@ function keysAndDate({ prefix, at }, go) {
   </form>`;
 }
 
+/** @param {Query} query */
+export const hasTextFilter = ({ filters }) => filters.some(({ test }) => TESTS.get(test)?.kind === "text");
+
+/**
+ * The button that lets the user choose the columns.
+ *
+ * @param {import("./page.js").Page} page
+ * @param {Column[]} all
+ * @param {Column[]} shown
+ * @param {Go} go
+ */
+export function columnChooser(page, all, shown, go) {
+  const apply = submitted((checked) => {
+    const columns = all.filter((_, i) => checked(String(i))).map(({ field }) => field);
+    go({ columns: columns.length < all.length ? columns : [] });
+  });
+  const form = () => html`<form class="stack" @submit=${apply}>
+    <div class="columns">${all.map((one, i) => checkbox(stored(labelOf(one.field), 60), String(i), shown.includes(one)))}</div>
+    <p class="row">
+      <button class="send">Show these</button><button type="button" @click=${() => go({ columns: [] })}>Show all</button>
+    </p>
+  </form>`;
+  return html`<button type="button" aria-haspopup="dialog" @click=${() => page.dialog("Columns", form())}>
+    Columns${shown.length < all.length ? ` (${shown.length} of ${all.length})` : ""}
+  </button>`;
+}
+
 /**
  * Returns the view of the controls.
  *
@@ -78,7 +105,7 @@ export function searchView(page, query, columns, go) {
   const fields = columns.filter(({ field }) => field !== "");
   /** @type {{column: Column, test: string, value: string} | undefined} The filter that the user is building. */
   let draft;
-  const testsOf = (/** @type {Column} */ { kind }) => [...TESTS].filter(([, test]) => test.kind === kind);
+  const testsOf = (/** @type {Column} */ { kind }) => [...TESTS].filter(([, test]) => (test.kind ?? kind) === kind);
   const begin = (/** @type {Column} */ column) => {
     draft = { column, test: testsOf(column)[0][0], value: column.kind === "boolean" ? "true" : "" };
     page.redraw();
@@ -114,17 +141,19 @@ export function searchView(page, query, columns, go) {
         },
       )}
       ${
-        input === "boolean"
-          ? choice(
-              "Value",
-              [
-                ["true", "true"],
-                ["false", "false"],
-              ],
-              filter.value,
-              (value) => Object.assign(filter, { value }),
-            )
-          : html`<label>
+        input === "none"
+          ? nothing
+          : input === "boolean"
+            ? choice(
+                "Value",
+                [
+                  ["true", "true"],
+                  ["false", "false"],
+                ],
+                filter.value,
+                (value) => Object.assign(filter, { value }),
+              )
+            : html`<label>
               Value
               <input type=${input} step="any" required placeholder=${input === "month" ? "2026-03" : ""}
                 .value=${live(filter.value)} @input=${typing} />
@@ -145,7 +174,7 @@ export function searchView(page, query, columns, go) {
   const adding = () =>
     html`<button type="button" aria-expanded=${Boolean(draft)} @click=${toggle}>${icon(draft ? "dash" : "plus")}Add a filter</button>`;
   const chips = query.filters.map((filter) => {
-    const words = `${labelOf(filter.field)} ${TESTS.get(filter.test)?.words ?? "?"} ${filter.value}`;
+    const words = `${labelOf(filter.field)} ${TESTS.get(filter.test)?.words ?? "?"} ${filter.value}`.trimEnd();
     const remove = () => go({ filters: query.filters.filter((other) => other !== filter) });
     return html`<button type="button" class="chip" aria-label="Remove the filter: ${visible(words)}" @click=${remove}>
       ${stored(words, 80)}${icon("cross")}
@@ -167,6 +196,7 @@ export function searchView(page, query, columns, go) {
             <div class="row">
               ${chips}
               ${fields.length > 0 ? adding() : nothing}
+              ${hasTextFilter(query) ? checkbox("Ignore case", "nocase", query.nocase, () => go({ nocase: !query.nocase })) : nothing}
             </div>
             <div class="row">
               ${choice("Add up", [["", "nothing"], ...sums], query.sum, (sum) => go({ sum }))}

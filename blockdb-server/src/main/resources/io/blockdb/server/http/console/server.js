@@ -158,6 +158,7 @@ export async function logOut() {
   const [db, token] = [connect(), storedLogin()?.token];
   storeLogin(undefined);
   if (token) {
-    await unless([401], db.request("auth/logout", { body: {} }));
+    // A token of single sign-on has no session.
+    await unless([401, 409], db.request("auth/logout", { body: {} }));
   }
 }

@@ -23,8 +23,8 @@ import {
 import { Pager } from "./proofs.js";
 import { paramsOf, queryOf, split, typed } from "./query.js";
 import { authorOf, holdsOf, rulesOf, tableNamed } from "./revisions.js";
-import { groupLabel, searchView, typedIn } from "./search.js";
-import { counted, dayOf, digits, explained, grouped, isoOf, textOrHex, timeOf } from "./text.js";
+import { columnChooser, groupLabel, hasTextFilter, searchView, typedIn } from "./search.js";
+import { counted, dayOf, digits, explained, grouped, isoOf, textOrHex, timeOf, visible } from "./text.js";
 
 /**
  * @typedef {import("./fields.js").Column} Column
@@ -33,14 +33,20 @@ import { counted, dayOf, digits, explained, grouped, isoOf, textOrHex, timeOf } 
  * @typedef {import("./revisions.js").Revision} Revision
  */
 
-const COLUMNS_SHOWN = 16;
+const COLUMNS_SHOWN = 200;
 const COLUMNS_EXPORTED = 1000;
+
+/** So many columns fit side by side on paper. With more, a record takes several lines. */
+const COLUMNS_PRINTED = 10;
 
 const WITHOUT_VALUES =
   "Your role shows who wrote which key. To see the values too, ask the administrator for the role reader.";
 
 /** How many records are read to find the fields of a table. */
 const SAMPLE = 25;
+
+/** @type {(all: Column[], query: Query) => Column[]} */
+const chosen = (all, { columns }) => all.filter(({ field }) => columns.length === 0 || columns.includes(field));
 
 /** @type {(record: Revision, column: Column) => string} */
 const cellOf = ({ value }, { field }) =>
@@ -52,9 +58,10 @@ const cellOf = ({ value }, { field }) =>
 /**
  * @param {string} table
  * @param {Revision[]} records
+ * @param {Query} query
  */
-function saveRecords(table, records) {
-  const columns = columnsOf(records);
+function saveRecords(table, records, query) {
+  const columns = chosen(columnsOf(records), query);
   if (columns.length > COLUMNS_EXPORTED) {
     throw new Error(
       `the records have ${digits(columns.length)} different fields, too many for CSV: use blockdb-cli export`,
@@ -140,19 +147,32 @@ function recordsGrid(page, query, listing, columns, go) {
     ...(readable ? ["Last written"] : []),
     "By",
   ];
-  const rows = listing.rows.map(
-    ({ revision: record, check }) => html`<tr>
-      <td class="tight">${check.sign()}</td>
-      <th scope="row">
-        <a href=${recordAddress(record)}>${stored(record.key, 60)}</a>
-        ${record.value === null ? html`<span class="tag">${record.withheld ? "withheld" : "erased"}</span>` : nothing}
-      </th>
-      ${columns.map((column) => html`<td class=${column.kind}>${stored(cellOf(record, column).replace(/[\n\t]/g, " "), 60)}</td>`)}
-      ${readable ? html`<td class="soft">${time(record.timestamp ?? 0, dayOf)}</td>` : nothing}
-      <td class="soft">${authorOf(record)}</td>
-    </tr>`,
+  return grid(
+    "Table of the records",
+    head,
+    listing.rows.map((row) => rowView(row, columns, readable)),
   );
-  return grid("Table of the records", head, rows);
+}
+
+/**
+ * @param {import("./listing.js").Row} row
+ * @param {Column[]} columns
+ * @param {boolean} dated
+ */
+function rowView({ revision: record, check, revised }, columns, dated) {
+  const cell = (/** @type {Column} */ column) =>
+    html`<td class=${column.kind} data-label=${visible(labelOf(column.field))}>${stored(cellOf(record, column).replace(/[\n\t]/g, " "), 1000)}</td>`;
+  return html`<tr>
+    <td class="tight">${check.sign()}</td>
+    <th scope="row">
+      <a href=${recordAddress(record)}>${stored(record.key, 60)}</a>
+      ${revised ? html`<span class="tag warn" title="This record has several revisions.">changed</span>` : nothing}
+      ${record.value === null ? html`<span class="tag">${record.withheld ? "withheld" : "erased"}</span>` : nothing}
+    </th>
+    ${columns.map(cell)}
+    ${dated ? html`<td class="soft" data-label="On">${time(record.timestamp ?? 0, dayOf)}</td>` : nothing}
+    <td class="soft" data-label="By">${authorOf(record)}</td>
+  </tr>`;
 }
 
 /**
@@ -245,34 +265,34 @@ export async function open(page) {
     readable ? sampleOf(page, name, query.prefix) : [],
   ]);
   const known = () => columnsOf([...(listing?.rows.map(({ revision }) => revision) ?? []), ...sample]);
-  const search = searchView(page, query, known().slice(0, 200), go);
+  const search = searchView(page, query, known().slice(0, COLUMNS_SHOWN), go);
 
   /** @param {Listing} shown */
   const records = (shown) => {
-    const { rows, more, count } = shown;
-    const columns = known();
-    const title = !more
-      ? counted(rows.length, "record")
-      : count
-        ? `${digits(rows.length)} of ${counted(count, "record")}`
-        : `The first ${counted(rows.length, "record")}`;
-    const hint = query.prefix || query.filters.length > 0 ? "Upper and lower case must match." : "";
-    const hidden = counted(columns.length - COLUMNS_SHOWN, "more field");
+    const { rows, more } = shown;
+    const all = known();
+    const offered = all.slice(0, COLUMNS_SHOWN);
+    const columns = chosen(offered, query);
+    const hint = query.prefix || (hasTextFilter(query) && !query.nocase) ? "Upper and lower case must match." : "";
+    const hidden = counted(all.length - COLUMNS_SHOWN, "more field");
     const mark = rows.length > 0 || shown.check?.finding.state !== "partly" ? shown.check?.mark() : nothing;
-    const save = async () => saveRecords(name, await shown.all());
+    const save = async () => saveRecords(name, await shown.all(), query);
     return html`${[...shown.gaps].map(gapNotice)}
       ${shown.totals ? totalsCard(name, query, shown.totals) : nothing}
-      <section class="card records" aria-labelledby="count">
+      <section class="card records ${columns.length > COLUMNS_PRINTED ? "wrapped" : ""}" aria-labelledby="count">
         <div class="title">
-          <div class="row"><h2 id="count" aria-live="polite">${title}</h2>${mark}</div>
-          ${rows.length > 0 ? action(page, "Download CSV", save, { sign: "save" }) : nothing}
+          <div class="row"><h2 id="count" aria-live="polite" aria-busy=${shown.serverCount?.busy ?? false}>${shown.title()}</h2>${mark}</div>
+          <div class="row controls">
+            ${offered.length > 1 ? columnChooser(page, offered, columns, go) : nothing}
+            ${rows.length > 0 ? action(page, "Download CSV", save, { sign: "save" }) : nothing}
+          </div>
         </div>
         ${
           rows.length > 0
-            ? recordsGrid(page, query, shown, columns.slice(0, COLUMNS_SHOWN), go)
+            ? recordsGrid(page, query, shown, columns, go)
             : html`<p class="empty">Nothing was found. ${hint}</p>`
         }
-        ${columns.length > COLUMNS_SHOWN ? html`<p class="soft">A record’s page and the CSV file have ${hidden}.</p>` : nothing}
+        ${all.length > COLUMNS_SHOWN ? html`<p class="soft">A record’s page and the CSV file have ${hidden}.</p>` : nothing}
         ${more ? html`<p>${action(page, "Show more", () => shown.showMore())}</p>` : nothing}
       </section>`;
   };

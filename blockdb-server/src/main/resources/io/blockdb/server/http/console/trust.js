@@ -18,6 +18,9 @@ import { storedLogin } from "./session.js";
  * @property {boolean} pinned
  */
 
+export const PLAIN_HTTP =
+  "This page came over plain HTTP, so nothing is checked. Browsers check proofs only on pages from HTTPS or localhost. Ask the administrator for such an address.";
+
 const ITEMS = `blockdb trust ${new URL(".", document.baseURI).pathname} `;
 const KEYS_ITEM = ITEMS + "keys";
 
@@ -137,9 +140,7 @@ let last;
  */
 export async function openTrust(db, signal) {
   if (!isSecureContext) {
-    throw new Error(
-      "browsers check proofs only on pages from HTTPS or localhost: ask the administrator for such an address",
-    );
+    throw new Error(PLAIN_HTTP);
   }
   const pinned = isPinned();
   const keys = pinnedKeys() ?? (await servedKeys(db, signal));

@@ -1,0 +1,124 @@
+// The page on which an admin creates tables and changes their rules.
+
+import { adminCard, adminHeading, change, formButton } from "./admin.js";
+import { html } from "./lit/lit-html.js";
+import { address } from "./page.js";
+import { checkbox, selectField, stored } from "./parts.js";
+import { holdsOf, inWords, rulesOf, tablesOf } from "./revisions.js";
+import { SEARCH_TIMEOUT } from "./server.js";
+import { counted, explained, visible } from "./text.js";
+
+/**
+ * @typedef {import("./admin.js").Form} Form
+ * @typedef {import("./page.js").Page} Page
+ * @typedef {import("./revisions.js").Table} Table
+ */
+
+const POLICIES = [
+  ["versioned", "can be changed and deleted, and their history stays"],
+  ["write-once", "are written once, and never change"],
+];
+
+/** @type {(label: string, name: string, period?: string) => unknown} */
+const periodField = (label, name, period = "") =>
+  html`<label>${label} <input name=${name} value=${period} pattern="[0-9]+[ydhs]" title="A period such as 10y, 90d or 12h" /></label>`;
+
+/** @param {Partial<Table>} table */
+const ruleFields = ({ proved = false, erasable = false, keep, erase_after }) => html`
+  ${checkbox("Can prove that nothing is missing", "proved", proved)}
+  ${checkbox("New values can be erased", "erasable", erasable)}
+  <div class="fields">${periodField("Keep values for", "keep", keep)} ${periodField("Erase values after", "erase_after", erase_after)}</div>
+  <p class="soft">Write periods like 10y or 90d. An empty field means no rule.</p>`;
+
+/**
+ * The rules in which a form differs from a table.
+ *
+ * @param {import("./admin.js").Field} field
+ * @param {Partial<Table>} table
+ */
+function changedRules(field, { proved = false, erasable = false, keep = "", erase_after = "off" }) {
+  if (keep && !field("keep")) {
+    throw new Error(`the table keeps values for ${inWords(keep)}, and nobody can remove that rule`);
+  }
+  /** @type {<T>(now: T, before: T) => T | undefined} */
+  const ifChanged = (now, before) => (now === before ? undefined : now);
+  return {
+    proved: ifChanged(Boolean(field("proved")), proved),
+    erasable: ifChanged(Boolean(field("erasable")), erasable),
+    keep: ifChanged(field("keep"), keep),
+    erase_after: ifChanged(field("erase_after") || "off", erase_after),
+  };
+}
+
+/** @param {ReturnType<typeof changedRules>} rules */
+const ruleWarnings = ({ erasable, keep, erase_after: period = "off" }) => [
+  erasable === false && "Nobody can ever erase the values that are written from now on.",
+  keep && `Nobody can erase a value during its first ${inWords(keep)}. This period can never be shortened.`,
+  period !== "off" &&
+    `Each value is erased after ${inWords(period)}, also the newest one of a record, and also in the continuous backup. That cannot be undone.`,
+];
+
+/** @type {(page: Page, path: string, period: string) => Promise<unknown>} */
+async function dueWarning({ db, signal }, path, period) {
+  try {
+    /** @type {{due: number, complete: boolean}} */
+    const { due, complete } = await db.request(`${path}/due`, {
+      query: { erase_after: period },
+      timeout: SEARCH_TIMEOUT,
+      signal,
+    });
+    return html`<strong>This rule erases ${complete ? "" : "at least "}${counted(due, "value")} at once.</strong>`;
+  } catch (error) {
+    return html`<strong>It is not known how many values this rule erases at once.</strong> ${explained(error)}`;
+  }
+}
+
+/** @type {(page: Page, tables: Table[]) => Form} */
+const createForm = (page, tables) => ({
+  title: "Create a table",
+  verb: "Create the table",
+  content: html`<label>Name <input name="name" required autocapitalize="none" spellcheck="false" /></label>
+    ${selectField("Its records", "policy", POLICIES)} ${ruleFields({ proved: true, erasable: true })}`,
+  warnings(field) {
+    if (tables.some(({ name }) => name === field("name"))) {
+      throw new Error("a table with this name exists already: choose another name, or change its rules");
+    }
+    return [
+      html`Nobody can remove or rename the table “${stored(field("name"))}”. It stays ${field("policy")} for ever.`,
+      ...ruleWarnings(changedRules(field, { erasable: true })),
+    ];
+  },
+  send: (field) =>
+    change(page, "tables", { body: { name: field("name"), policy: field("policy"), ...changedRules(field, {}) } }),
+});
+
+/** @type {(page: Page, table: Table) => Form} */
+function alterForm(page, table) {
+  const path = `tables/${encodeURIComponent(table.name)}`;
+  return {
+    title: `Change the rules of ${visible(table.name)}`,
+    verb: "Change the rules",
+    content: ruleFields(table),
+    async warnings(field) {
+      const rules = changedRules(field, table);
+      const { erase_after: period = "off" } = rules;
+      if (Object.values(rules).every((rule) => rule === undefined)) {
+        throw new Error("the table has these rules already");
+      }
+      return [period !== "off" && (await dueWarning(page, path, period)), ...ruleWarnings(rules)];
+    },
+    send: (field) => change(page, path, { body: changedRules(field, table) }),
+  };
+}
+
+/** @type {import("./page.js").Open} */
+export async function open(page) {
+  const [tables, holds] = await Promise.all([tablesOf(page), holdsOf(page)]);
+  const rows = tables.map((table) => [
+    html`<a href=${address("table", { table: table.name })}>${stored(table.name)}</a>`,
+    html`<div class="row">${rulesOf(table, holds)}</div>`,
+    formButton(page, alterForm(page, table), "Change"),
+  ]);
+  return () => html`${adminHeading("Tables")}
+    ${adminCard("Tables", formButton(page, createForm(page, tables)), ["Name", "Rules"], rows)}`;
+}

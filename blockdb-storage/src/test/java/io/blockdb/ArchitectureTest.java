@@ -27,7 +27,8 @@ class ArchitectureTest extends ModuleRules {
             Map.entry("bucket", List.of("io", "tls")),
             Map.entry("memtable", List.of("base")),
             Map.entry("sstable", List.of("base", "io")),
-            Map.entry("ledger", List.of("base", "io", "proof")),
+            Map.entry("thin", List.of("base", "io")),
+            Map.entry("ledger", List.of("base", "io", "proof", "thin")),
             Map.entry("manifest", List.of("base", "io")),
             Map.entry("compaction", List.of("base", "io", "sstable", "manifest")),
             Map.entry("service", List.of("base", "proof", "access", "locks", "ledger", "db")),
@@ -42,6 +43,7 @@ class ArchitectureTest extends ModuleRules {
                             "bucket",
                             "memtable",
                             "sstable",
+                            "thin",
                             "ledger",
                             "manifest",
                             "compaction")));

@@ -58,8 +58,8 @@ public final class Retention {
     }
 
     /**
-     * Erases now what {@link #eraseAfter} would erase in the background, and returns when the bytes are overwritten. It
-     * trusts the clock, even if that has just leapt ahead.
+     * Erases now what {@link #eraseAfter} would erase in the background, and returns when the bytes are overwritten and
+     * their space is free. It trusts the clock, even if that has just leapt ahead.
      *
      * @return the number of values that were erased
      */

@@ -164,6 +164,12 @@ public final class DiskFileSystem implements FileSystem {
     }
 
     @Override
+    public boolean hasOtherNames(Path file) throws IOException {
+        return file.getFileSystem().supportedFileAttributeViews().contains("unix")
+                && (int) Files.getAttribute(file, "unix:nlink") > 1;
+    }
+
+    @Override
     public void delete(Path file) throws IOException {
         Files.delete(file);
         JdkMappedFile.fileDeleted();

@@ -76,6 +76,11 @@ public interface FileSystem {
      */
     boolean link(Path existing, Path link) throws IOException;
 
+    /** Whether a file is known to have further hard links. */
+    default boolean hasOtherNames(Path file) throws IOException {
+        return false;
+    }
+
     /** Deletes a file, or an empty directory. */
     void delete(Path file) throws IOException;
 

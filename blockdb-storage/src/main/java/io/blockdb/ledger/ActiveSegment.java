@@ -88,8 +88,12 @@ final class ActiveSegment {
         }
     }
 
-    /** Seals, syncs and closes the segment. */
-    void sealSegment(SegmentWriter full, LedgerPoint before) throws IOException {
+    /** Seals, syncs and closes the segment, unless that was done. */
+    void sealSegment(LedgerPoint before) throws IOException {
+        SegmentWriter full = writer;
+        if (full == null) {
+            return;
+        }
         synchronized (syncLock) {
             full.seal(before);
             full.close();

@@ -10,11 +10,13 @@ import io.blockdb.base.Position;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.proof.BlockHeader;
+import io.blockdb.thin.ErasedSpace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * synced before the next one is created. After a failed write or sync the ledger accepts no more appends, because the
  * state on disk is unknown until the ledger is opened again.
  *
- * <p>Threading: {@link #append} on the committer only; {@link #sync} and reads from any thread. There is no separate
+ * <p>Threading: {@link #append} and {@link #rollSegment} on the committer only; {@link #sync} and reads from any thread. There is no separate
  * write-ahead log, because two logs can disagree, and everything would be written and synced twice.
  */
 public final class Ledger implements AutoCloseable {
@@ -60,6 +62,7 @@ public final class Ledger implements AutoCloseable {
 
     private final ActiveSegment last;
     private final DiskSpaceGuard room;
+    private final ErasedSpace erasedSpace;
 
     /** The offset in the last segment from which a frame is worth adding to its index. Used by the committer. */
     private long nextIndexed;
@@ -86,6 +89,7 @@ public final class Ledger implements AutoCloseable {
         this.unfinished = found.unfinished();
         this.lookup = new BlockLookup(pool, damage);
         this.room = new DiskSpaceGuard(environment.fileSystem(), directory, options.diskReserve());
+        this.erasedSpace = new ErasedSpace(environment.fileSystem(), directory, pool::last);
         this.encoder = new FrameEncoder(options.inlineValueLimit());
         this.head = found.end();
         this.last = new ActiveSegment(found, writer, options.readOnly());
@@ -109,12 +113,9 @@ public final class Ledger implements AutoCloseable {
             @Nullable LedgerPoint known,
             SignedEvidence signed)
             throws IOException {
-        FileSystem fileSystem = environment.fileSystem();
-        return open(
-                environment,
-                directory,
-                options,
-                LedgerRecovery.run(fileSystem, directory, quarantine, options.readOnly(), false, known, signed));
+        LedgerRecovery.RecoveryResult found = LedgerRecovery.run(
+                environment.fileSystem(), directory, quarantine, options.readOnly(), false, known, signed);
+        return open(environment, directory, options, found);
     }
 
     /**
@@ -131,12 +132,9 @@ public final class Ledger implements AutoCloseable {
             throws IOException {
         // A read-only ledger must know where its damage begins.
         boolean readOnly = options.readOnly();
-        return open(
-                environment,
-                directory,
-                options,
-                LedgerRecovery.run(
-                        environment.fileSystem(), directory, quarantine, readOnly, !readOnly, known, signed));
+        LedgerRecovery.RecoveryResult found =
+                LedgerRecovery.run(environment.fileSystem(), directory, quarantine, readOnly, !readOnly, known, signed);
+        return open(environment, directory, options, found);
     }
 
     private static Ledger open(
@@ -334,13 +332,21 @@ public final class Ledger implements AutoCloseable {
     /** Returns the last segment if a frame of this length fits into it. Otherwise seals it and begins a new one. */
     private SegmentWriter segmentFor(LedgerPoint before, BlockHeader header, int frameLength) throws IOException {
         SegmentWriter current = last.writer();
-        if (current != null) {
-            if (fits(current, frameLength)) {
-                return current;
-            }
-            last.sealSegment(current, before);
+        return current != null && fits(current, frameLength) ? current : beginSegment(before, header.ledgerId());
+    }
+
+    /** Seals the last segment, which must have a block, and begins an empty one. Fails as {@link #append} does. */
+    public void rollSegment() throws IOException {
+        last.checkAppendable();
+        LedgerId id = ledgerId();
+        try {
+            beginSegment(Objects.requireNonNull(head), id);
+        } catch (DiskFullException | SegmentCreationException e) {
+            throw e;
+        } catch (IOException | RuntimeException | Error e) {
+            last.fail(e);
+            throw e;
         }
-        return beginSegment(before, header);
     }
 
     /** The location of a value of the last appended block if it has its own frame, or null if it is a small value. */
@@ -365,9 +371,9 @@ public final class Ledger implements AutoCloseable {
         room.keepFree(bytes);
     }
 
-    private SegmentWriter beginSegment(LedgerPoint before, BlockHeader header) throws IOException {
-        SegmentWriter created =
-                SegmentWriter.create(environment, directory, pool.last() + 1, before, header.ledgerId());
+    private SegmentWriter beginSegment(LedgerPoint before, LedgerId id) throws IOException {
+        last.sealSegment(before);
+        SegmentWriter created = SegmentWriter.create(environment, directory, pool.last() + 1, before, id);
         nextIndexed = 0;
         last.begin(created);
         pool.begun(created.header());
@@ -492,6 +498,11 @@ public final class Ledger implements AutoCloseable {
         return new ValueBatch(pool);
     }
 
+    /** How much space the erased values still take. */
+    public ErasedSpace erasedSpace() {
+        return erasedSpace;
+    }
+
     /** Statistics about the files and their growth. */
     public LedgerFileStats fileStats() {
         return new LedgerFileStats(environment.fileSystem(), directory, pool, this::head);
@@ -536,7 +547,7 @@ public final class Ledger implements AutoCloseable {
      */
     public Map<Long, CorruptionException> eraseValues(SortedSet<Long> sequences) throws IOException {
         last.checkAppendable();
-        try (ValueEraser eraser = new ValueEraser(environment.fileSystem(), directory)) {
+        try (ValueEraser eraser = new ValueEraser(environment.fileSystem(), directory, erasedSpace)) {
             LedgerPoint end = head;
             return eraser.erase(sequences, end == null ? 0 : end.entries(), this::blockOfSequence, last::syncErased);
         }

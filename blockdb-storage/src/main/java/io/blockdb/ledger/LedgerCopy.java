@@ -6,6 +6,8 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
+import io.blockdb.thin.SegmentFile;
+import io.blockdb.thin.ThinFileWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -61,7 +63,7 @@ public final class LedgerCopy {
      * A segment of the copy.
      *
      * @param name its path relative to the data directory
-     * @param size its length in bytes
+     * @param size its length in bytes, with the zeros that a thin file leaves out
      */
     public record File(String name, long size, CopyMode how) {}
 
@@ -141,8 +143,8 @@ public final class LedgerCopy {
     }
 
     private void keepWhole(long number) throws IOException {
-        long size = fileSystem.size(target.resolve(SegmentFormat.fileName(number)));
-        long expected = fileSystem.size(source.resolve(SegmentFormat.fileName(number)));
+        long size = SegmentFile.sizeOf(fileSystem, target.resolve(SegmentFormat.fileName(number)));
+        long expected = SegmentFile.sizeOf(fileSystem, source.resolve(SegmentFormat.fileName(number)));
         if (size != expected) {
             throw new CorruptionException(
                     target.resolve(SegmentFormat.fileName(number)).toString(),
@@ -262,17 +264,23 @@ public final class LedgerCopy {
     private void copyBytes(Segment segment, Path held, long heldLength, long length, Path temporary)
             throws IOException {
         long usable = fileSystem.usableSpace(target);
-        if (usable - diskReserve < length) {
-            throw new DiskFullException(target.toString(), length, usable, diskReserve);
-        }
         long kept = heldLength > SegmentFormat.HEADER_LENGTH && fileSystem.exists(held) ? heldLength : 0;
+        boolean thin = kept == 0 && segment.file().isThin() && length == segment.size();
+        long needed = thin ? fileSystem.size(segment.path()) : length;
+        if (usable - diskReserve < needed) {
+            throw new DiskFullException(target.toString(), needed, usable, diskReserve);
+        }
         try (WritableFile out = fileSystem.create(temporary)) {
             if (kept > 0) {
-                try (ReadableFile before = fileSystem.openForReading(held)) {
+                try (ReadableFile before = SegmentFile.open(fileSystem, held)) {
                     copyRange(before::read, held.toString(), 0, kept, out);
                 }
             }
-            copyRange(segment::read, segment.name(), kept, length, out);
+            if (thin) {
+                ThinFileWriter.write(segment.file(), length, out, progress);
+            } else {
+                copyRange(segment::read, segment.name(), kept, length, out);
+            }
             out.sync();
         }
     }

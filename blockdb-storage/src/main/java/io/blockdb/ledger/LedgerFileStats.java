@@ -2,6 +2,7 @@ package io.blockdb.ledger;
 
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
+import io.blockdb.thin.SegmentFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Supplier;
@@ -50,10 +51,29 @@ public final class LedgerFileStats {
         return bytesFrom(1);
     }
 
+    /** How many bytes a reader of all segments gets, with the zeros that thin files leave out. */
+    public long bytesToRead() throws IOException {
+        long size = 0;
+        for (long number = 1; number <= pool.last(); number++) {
+            size += SegmentFile.sizeOf(fileSystem, path(number));
+        }
+        return size;
+    }
+
+    /** The file of a segment. */
+    public Path path(long number) {
+        return directory.resolve(SegmentFormat.fileName(number));
+    }
+
+    /** The sequence with which a segment begins; {@link Long#MAX_VALUE} after the last one. */
+    public long firstSequence(long number) throws IOException {
+        return number > pool.last() ? Long.MAX_VALUE : pool.header(number).firstSequence();
+    }
+
     private long bytesFrom(long first) throws IOException {
         long size = 0;
         for (long number = first; number <= pool.last(); number++) {
-            size += fileSystem.size(directory.resolve(SegmentFormat.fileName(number)));
+            size += fileSystem.size(path(number));
         }
         return size;
     }

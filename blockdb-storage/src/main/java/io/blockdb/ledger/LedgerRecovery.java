@@ -4,6 +4,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
+import io.blockdb.thin.SegmentFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -236,7 +237,7 @@ final class LedgerRecovery {
     }
 
     private boolean holdsFrames(Path path) throws IOException {
-        try (ReadableFile file = fileSystem.openForReading(path)) {
+        try (ReadableFile file = SegmentFile.open(fileSystem, path)) {
             return FrameHeadSearch.framesOfAnySegment(file::read, SegmentFormat.HEADER_LENGTH)
                             .next()
                     >= 0;

@@ -4,6 +4,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
+import io.blockdb.thin.SegmentFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,7 +42,7 @@ final class SalvageReader implements Closeable {
             return false;
         }
         byte[] header = new byte[SegmentFormat.HEADER_LENGTH];
-        try (ReadableFile file = fileSystem.openForReading(path)) {
+        try (ReadableFile file = SegmentFile.open(fileSystem, path)) {
             int length = file.read(0, header, 0, header.length);
             SegmentFormat.parseHeader(path.toString(), header, length, SegmentFormat.getLong(header, 16));
             return true;
@@ -65,7 +66,7 @@ final class SalvageReader implements Closeable {
     /** The nonce in the head of a segment's first frame, or null if that head is damaged. */
     static @Nullable Long nonceOfFirstFrame(FileSystem fileSystem, Path path) throws IOException {
         byte[] head = new byte[FrameFormat.HEAD_LENGTH];
-        try (ReadableFile file = fileSystem.openForReading(path)) {
+        try (ReadableFile file = SegmentFile.open(fileSystem, path)) {
             int length = file.read(SegmentFormat.HEADER_LENGTH, head, 0, head.length);
             boolean whole =
                     length == head.length && FrameFormat.isHeadOfAnySegment(head, 0, SegmentFormat.HEADER_LENGTH);

@@ -6,9 +6,8 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.ReaderCount;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.MappedFile;
-import io.blockdb.io.ReadableFile;
-import io.blockdb.io.UncachedFile;
 import io.blockdb.ledger.SegmentPool.MapPolicy;
+import io.blockdb.thin.SegmentFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +22,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Blocks are read with positional reads. Single values are also copied from a memory map after some reads, which
  * takes a fifth of the time of a system call. If the map does not contain the whole value or a page is missing, a
- * positional read is used. So it is in a ledger that is larger than the memory ({@link MapPolicy}).
+ * positional read is used. So it is in a ledger that is larger than the memory ({@link MapPolicy}), and in a
+ * thin segment.
  *
  * <p>A segment is shared, and its readers are counted: call {@link #acquire} before use and {@link #close} after it.
  * The pool that opened the segment retires it.
@@ -48,7 +48,7 @@ final class Segment implements Closeable {
     private final Path path;
     private final String name;
     private final SegmentFormat.Header header;
-    private final ReadableFile file;
+    private final SegmentFile file;
     /** The pool's logical time of the last use. */
     private volatile long lastUsed;
 
@@ -69,7 +69,7 @@ final class Segment implements Closeable {
     @GuardedBy("this")
     private boolean closed;
 
-    private Segment(FileSystem fileSystem, Path path, String name, SegmentFormat.Header header, ReadableFile file) {
+    private Segment(FileSystem fileSystem, Path path, String name, SegmentFormat.Header header, SegmentFile file) {
         this.fileSystem = fileSystem;
         this.path = path;
         this.name = name;
@@ -80,7 +80,7 @@ final class Segment implements Closeable {
     /** Opens a segment that may be mapped, checks its header, and acquires it for the caller. */
     static Segment open(FileSystem fileSystem, Path directory, long number, MapPolicy policy) throws IOException {
         Path path = directory.resolve(SegmentFormat.fileName(number));
-        Segment segment = open(fileSystem, path, displayName(number), number, fileSystem.openForReading(path));
+        Segment segment = open(fileSystem, path, displayName(number), number, SegmentFile.open(fileSystem, path));
         segment.policy = policy;
         return segment;
     }
@@ -90,14 +90,14 @@ final class Segment implements Closeable {
      * if the file system allows it. Closing the segment closes the file.
      */
     static Segment openFile(FileSystem fileSystem, Path path, long number) throws IOException {
-        Segment segment = open(fileSystem, path, path.toString(), number, fileSystem.openUncached(path));
+        Segment segment = open(fileSystem, path, path.toString(), number, SegmentFile.openUncached(fileSystem, path));
         segment.retire();
         return segment;
     }
 
     /** Opens a segment for use by the caller only, with a given header, which may differ from the one in the file. */
     static Segment openAs(FileSystem fileSystem, Path path, SegmentFormat.Header header) throws IOException {
-        Segment segment = new Segment(fileSystem, path, path.toString(), header, fileSystem.openForReading(path));
+        Segment segment = new Segment(fileSystem, path, path.toString(), header, SegmentFile.open(fileSystem, path));
         segment.readers.enter();
         segment.retire();
         return segment;
@@ -106,10 +106,10 @@ final class Segment implements Closeable {
     /** Like {@link #open}, for use by one thread. Reads go to the disk if the file system allows it. */
     static Segment openUncached(FileSystem fileSystem, Path directory, long number) throws IOException {
         Path path = directory.resolve(SegmentFormat.fileName(number));
-        return open(fileSystem, path, displayName(number), number, fileSystem.openUncached(path));
+        return open(fileSystem, path, displayName(number), number, SegmentFile.openUncached(fileSystem, path));
     }
 
-    private static Segment open(FileSystem fileSystem, Path path, String name, long number, ReadableFile file)
+    private static Segment open(FileSystem fileSystem, Path path, String name, long number, SegmentFile file)
             throws IOException {
         try {
             byte[] bytes = new byte[SegmentFormat.HEADER_LENGTH];
@@ -136,7 +136,11 @@ final class Segment implements Closeable {
 
     /** Whether all reads of this segment go to the disk. */
     boolean isDirect() {
-        return file instanceof UncachedFile uncached && uncached.isDirect();
+        return file.isDirect();
+    }
+
+    SegmentFile file() {
+        return file;
     }
 
     Path path() {
@@ -178,11 +182,11 @@ final class Segment implements Closeable {
                 name, place.offset(), bytes, 0, length, place.valueLength(), place.saltLength(), false);
     }
 
-    /** A map that contains these bytes, or null. It may be used until the segment is released. */
+    /** A map that contains these bytes, or null. It may be used until the segment is released. Ask {@link #confirms} after a copy. */
     @Nullable
     MappedFile mapWith(long offset, int length) {
         MapPolicy deciding = policy;
-        if (deciding == null || !deciding.usesMaps()) {
+        if (deciding == null || !deciding.usesMaps() || file.isThin()) {
             return null;
         }
         MappedFile mapped = map;
@@ -192,6 +196,11 @@ final class Segment implements Closeable {
         return mapped == null || offset + length > mapped.size() ? null : mapped;
     }
 
+    /** Whether bytes that were just copied from a map count. They do not once a thin file has replaced the segment. */
+    boolean confirms(MappedFile mapped) {
+        return SegmentFile.isWhole(mapped, header.version());
+    }
+
     private boolean readMapped(long offset, byte[] target, int length) {
         MappedFile mapped = mapWith(offset, length);
         if (mapped == null) {
@@ -199,7 +208,7 @@ final class Segment implements Closeable {
         }
         try {
             mapped.get(offset, target, 0, length);
-            return true;
+            return confirms(mapped);
         } catch (IOException e) {
             LOG.debug("{} is read without the map at offset {}", name, offset, e);
             return false;

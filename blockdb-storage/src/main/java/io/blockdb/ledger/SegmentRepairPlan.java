@@ -5,6 +5,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
+import io.blockdb.thin.SegmentFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,6 +31,8 @@ public final class SegmentRepairPlan {
     private final List<Patch> patches = new ArrayList<>();
     /** Whether the existing file is another segment, so that none of its data is used. */
     private boolean foreign;
+    /** Whether the file is thin and its layout is damaged. Erasures may then find no place until it is written whole. */
+    private boolean damagedThin;
 
     private SegmentFormat.@Nullable Header header;
     private byte @Nullable [] seal;
@@ -72,8 +75,10 @@ public final class SegmentRepairPlan {
             throws IOException {
         String name = SegmentFormat.fileName(number);
         Path file = directory.resolve(name);
-        return new SegmentRepairPlan(
+        SegmentRepairPlan plan = new SegmentRepairPlan(
                 file, copyDirectory == null ? null : copyDirectory.resolve(name), number, fileSystem.exists(file));
+        plan.damagedThin = plan.there && SegmentFile.hasDamagedLayout(fileSystem, file);
+        return plan;
     }
 
     /** The segment's path relative to the data directory. */
@@ -97,12 +102,15 @@ public final class SegmentRepairPlan {
 
     /** Whether there is anything to do. */
     boolean changes() {
-        return !patches.isEmpty() || (there && !foreign && (header != null || seal != null));
+        return !patches.isEmpty() || (there && !foreign && (header != null || seal != null || damagedThin));
     }
 
     /** Descriptions of the changes to the segment, one clause each. */
     public List<String> changeTexts() {
         List<String> texts = new ArrayList<>();
+        if (damagedThin) {
+            texts.add("its thin file written whole");
+        }
         if (header != null) {
             texts.add("its header rewritten");
         }
@@ -179,7 +187,13 @@ public final class SegmentRepairPlan {
         }
         try (WritableFile out = fileSystem.create(temporary)) {
             if (there && !foreign) {
-                copyRange(fileSystem, file, 0, seal == null ? fileSystem.size(file) : sealOffset, out, false);
+                copyRange(
+                        fileSystem,
+                        file,
+                        0,
+                        seal == null ? SegmentFile.sizeOf(fileSystem, file) : sealOffset,
+                        out,
+                        false);
             }
             SegmentFormat.Header begin = header;
             if (begin != null) {
@@ -217,7 +231,7 @@ public final class SegmentRepairPlan {
     private static void copyRange(
             FileSystem fileSystem, Path from, long start, long end, WritableFile out, boolean whole)
             throws IOException {
-        try (ReadableFile in = fileSystem.openForReading(from)) {
+        try (ReadableFile in = SegmentFile.open(fileSystem, from)) {
             long copied = RandomAccessBytes.copy(in::read, start, end, out, length -> {});
             if (whole && copied < end) {
                 throw new CorruptionException(

@@ -41,6 +41,13 @@ final class TailRepair {
             }
         }
         boolean sealed = scan.sealOffset() >= 0;
+        // A thin file was sealed and synced. It is the last one only if its empty successor was lost.
+        if (segment.file().isThin()) {
+            if (!sealed || scan.torn() != null) {
+                throw new CorruptionException(segment.name(), end, 0, "a thin segment must end with its seal");
+            }
+            return;
+        }
         boolean headerUnknown = scan.durableBlocks() <= segment.header().firstHeight();
         if (scan.torn() == null && rewritten == 0 && !sealed && !headerUnknown) {
             return;

@@ -75,6 +75,14 @@ public final class ValueBatch {
                 }
                 count = MappedFile.getAll(maps, offsets, frames, lengths, number) ? number : 0;
             }
+            for (int i = 0; i < count; i++) {
+                MappedFile map = maps[i];
+                if (map != null
+                        && (i == 0 || map != maps[i - 1])
+                        && !segment(places[i].segment()).confirms(map)) {
+                    count = 0;
+                }
+            }
         } finally {
             while (acquired > 0) {
                 segments[--acquired].close();

@@ -3,11 +3,15 @@ package io.blockdb.ledger;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.WritableFile;
+import io.blockdb.thin.ErasedSpace;
+import io.blockdb.thin.SegmentFile;
+import io.blockdb.thin.ThinFileWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +27,10 @@ import org.jspecify.annotations.Nullable;
 final class ValueEraser implements Closeable {
     private final FileSystem fileSystem;
     private final Path directory;
+    private final ErasedSpace space;
     private long segment;
     private @Nullable WritableFile file;
+    private @Nullable SegmentFile layout;
 
     /** Finds the block that contains a sequence number. */
     @FunctionalInterface
@@ -38,7 +44,8 @@ final class ValueEraser implements Closeable {
         void sync(WritableFile file) throws IOException;
     }
 
-    ValueEraser(FileSystem fileSystem, Path directory) {
+    ValueEraser(FileSystem fileSystem, Path directory, ErasedSpace space) {
+        this.space = space;
         this.fileSystem = fileSystem;
         this.directory = directory;
     }
@@ -68,12 +75,15 @@ final class ValueEraser implements Closeable {
                 int index = (int) (sequence - block.header().firstSequence());
                 ValueLocation place = block.erasablePlace(index);
                 byte[] erased = block.erasedFrame(index);
-                segment(place.segment(), syncer).write(place.offset(), erased, 0, erased.length);
+                WritableFile out = segment(place.segment(), syncer);
+                Objects.requireNonNull(layout).overwrite(out, place.offset(), erased);
+                space.add(place.segment(), erased.length);
             } catch (CorruptionException e) {
                 notFound.put(sequence, e);
             }
         }
         finish(syncer);
+        space.save();
         return notFound;
     }
 
@@ -83,7 +93,11 @@ final class ValueEraser implements Closeable {
             return current;
         }
         finish(syncer);
-        current = fileSystem.openForWriting(directory.resolve(SegmentFormat.fileName(number)));
+        Path path = directory.resolve(SegmentFormat.fileName(number));
+        // What an interrupted thinning has left may have the value too.
+        new ThinFileWriter(fileSystem, path).removeCopies();
+        layout = SegmentFile.open(fileSystem, path);
+        current = fileSystem.openForWriting(path);
         file = current;
         segment = number;
         return current;
@@ -100,9 +114,11 @@ final class ValueEraser implements Closeable {
     @Override
     public void close() throws IOException {
         WritableFile written = file;
-        file = null;
-        if (written != null) {
-            written.close();
+        SegmentFile read = layout;
+        try (written;
+                read) {
+            file = null;
+            layout = null;
         }
     }
 }

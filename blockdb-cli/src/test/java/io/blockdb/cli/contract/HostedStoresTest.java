@@ -3,12 +3,15 @@ package io.blockdb.cli.contract;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
+import io.blockdb.db.TablePolicy;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.MemberNode;
@@ -22,14 +25,19 @@ import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.testing.Ports;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,6 +87,44 @@ class HostedStoresTest {
         @Override
         Node open(Path directory) throws IOException {
             return EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
+        }
+    }
+
+    /** Before each read, everything that was written moves into a thin segment. */
+    @Nested
+    @Tag("full")
+    class Thin extends Local {
+        private final TableName ballast = TableName.of("ballast");
+        private long thinnedAt;
+        private long sealed;
+
+        @Override
+        protected Store store() {
+            return (Store) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, arguments) -> {
+                        if (Set.of("read", "begin").contains(method.getName())) {
+                            thin(node.database());
+                        }
+                        try {
+                            return method.invoke(node.store(), arguments);
+                        } catch (InvocationTargetException e) {
+                            throw e.getCause();
+                        }
+                    });
+        }
+
+        private synchronized void thin(BlockDb db) throws IOException {
+            if (db.stats().blocks() != thinnedAt) {
+                byte[] key = {1};
+                byte[] value = new byte[100_000];
+                Seed.random().nextBytes(value);
+                db.createTable(ballast, TablePolicy.VERSIONED, true);
+                db.awaitErased(
+                        db.erase(ballast, key, db.put(ballast, key, value).sequence(), "ballast", ""));
+                db.retention().eraseDue();
+                assertTrue(db.stats().ledgerSegments() > ++sealed);
+                thinnedAt = db.stats().blocks();
+            }
         }
     }
 

@@ -18,6 +18,7 @@ import io.blockdb.db.commit.LedgerBootstrap;
 import io.blockdb.db.commit.LocalReplication;
 import io.blockdb.db.commit.OfflineMemberReplication;
 import io.blockdb.db.commit.RetentionSweeper;
+import io.blockdb.db.commit.SpaceReclaimer;
 import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.copies.Backup;
 import io.blockdb.db.format.DataDirectory;
@@ -65,6 +66,7 @@ public final class Components implements Closeable {
     private final @Nullable IndexMaintenance maintenance;
     private final @Nullable Replication replication;
     private final Scrubber scrubber;
+    private final SpaceReclaimer reclaimer;
     private final StatsReader statistics;
 
     /** Recovers the ledger and the index of a directory. */
@@ -104,6 +106,7 @@ public final class Components implements Closeable {
         this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
         this.erasures =
                 new ErasureOperations(state, directory, options.environment().fileSystem());
+        this.reclaimer = new SpaceReclaimer(state, views, options);
         this.statistics = new StatsReader(directory, options, state, maintenance, recoveryNotes);
     }
 
@@ -126,6 +129,7 @@ public final class Components implements Closeable {
             Components parts = new Components(data, options, recovery.run(data, options), replicating);
             parts.fieldIndexes.begin();
             parts.scrubber.start();
+            parts.reclaimer.start();
             parts.provers.begin();
             return parts;
         } catch (IOException | RuntimeException | Error e) {
@@ -163,6 +167,7 @@ public final class Components implements Closeable {
                 views,
                 blocks,
                 options,
+                reclaimer,
                 (due, reason, progress) -> erasures.await(writer.write(due, reason, progress)));
         if (replication != null && options.backgroundErasure() && !options.readOnly()) {
             sweeper.start(replication);

@@ -177,7 +177,7 @@ public final class Verifier {
         List<RootClaim> remembered = files.remembered(options, id);
         List<RootClaim> claims = new ArrayList<>(remembered);
         claims.addAll(scope.claims());
-        bytesTotal = ledger.fileStats().bytes()
+        bytesTotal = ledger.fileStats().bytesToRead()
                 + (scope.quick()
                         ? 0
                         : content.files().stream()

@@ -71,6 +71,7 @@ public final class RetentionSweeper {
     private final ReadViewFactory views;
     private final Environment.Clock clock;
     private final Recorder recorder;
+    private final SpaceReclaimer reclaimer;
     private final LastBlockCache blocks;
     private final ClockJumpDetector leap;
     private final Map<TableName, SweepsTable.Progress> progress = new ConcurrentHashMap<>();
@@ -84,7 +85,13 @@ public final class RetentionSweeper {
     private volatile @Nullable Replication replication;
 
     public RetentionSweeper(
-            LedgerState state, ReadViewFactory views, BlockInfoCache infos, Options options, Recorder recorder) {
+            LedgerState state,
+            ReadViewFactory views,
+            BlockInfoCache infos,
+            Options options,
+            SpaceReclaimer reclaimer,
+            Recorder recorder) {
+        this.reclaimer = reclaimer;
         this.state = state;
         this.views = views;
         this.clock = options.environment().clock();
@@ -223,6 +230,7 @@ public final class RetentionSweeper {
                 }
             }
         }
+        reclaimer.round(true);
         return erased;
     }
 

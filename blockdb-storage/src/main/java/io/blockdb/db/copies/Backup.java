@@ -177,7 +177,7 @@ public final class Backup {
                 BackupFormat.write(
                         fileSystem, target.root(), BackupFormat.PART_NAME, content(ledgerId, wanted, false, false));
             }
-            bytesTotal = open.ledger().fileStats().bytes() + version.totalBytes();
+            bytesTotal = open.ledger().fileStats().bytesToRead() + version.totalBytes();
             List<BackupFormat.File> files = new ArrayList<>();
             LedgerPoint through =
                     copyLedger(target, ledgerId, before == null ? Ledger.GENESIS : before.head(), wanted, files);

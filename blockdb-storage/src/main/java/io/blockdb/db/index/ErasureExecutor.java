@@ -44,9 +44,18 @@ final class ErasureExecutor {
      */
     long step() throws IOException {
         SortedMap<Long, Long> due = queue.due(TOGETHER_MAX);
-        if (due.isEmpty()) {
+        // This thread also flushes, so it does not wait while a segment is thinned.
+        if (due.isEmpty() || !queue.overwriteLock().tryLock()) {
             return -1;
         }
+        try {
+            return overwrite(due);
+        } finally {
+            queue.overwriteLock().unlock();
+        }
+    }
+
+    private long overwrite(SortedMap<Long, Long> due) throws IOException {
         ledger.recordHead();
         queue.eraseDerived(due.values());
         Map<Long, CorruptionException> notFound = ledger.eraseValues(new TreeSet<>(due.values()));

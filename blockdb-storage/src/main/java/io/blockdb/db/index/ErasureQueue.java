@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +72,19 @@ public final class ErasureQueue {
     private volatile long newest = -1;
 
     private volatile boolean hasLacking;
+
+    private final Lock overwriteLock = new ReentrantLock();
+    private volatile Runnable onOverwrite = () -> {};
+
+    /** Whoever holds it keeps values from being overwritten, and wakes the maintenance afterwards. */
+    public Lock overwriteLock() {
+        return overwriteLock;
+    }
+
+    /** Sets who is told after values were overwritten. */
+    public void onOverwrite(Runnable listener) {
+        onOverwrite = listener;
+    }
 
     /** Adds an entry of {@code _erasures}. */
     public synchronized void applied(long sequence, long erasedSequence) {
@@ -177,9 +192,12 @@ public final class ErasureQueue {
     }
 
     /** These erasures were carried out and synced. The manifest records that next. */
-    synchronized void markCompleted(Collection<Long> erasures) {
-        erasures.forEach(pending::remove);
-        notifyAll();
+    void markCompleted(Collection<Long> erasures) {
+        onOverwrite.run();
+        synchronized (this) {
+            erasures.forEach(pending::remove);
+            notifyAll();
+        }
     }
 
     /** The value of an erasure cannot be found. The erasure stays pending until the database is opened again. */

@@ -159,7 +159,7 @@ public interface Bucket {
         void visit(Version version) throws IOException;
     }
 
-    /** The bucket understood the request and refused it (HTTP status 4xx). Asking again does not help. */
+    /** The bucket refused the request (HTTP status 4xx), or does not implement it. Asking again does not help. */
     final class RefusedException extends IOException {
         private final boolean denied;
 

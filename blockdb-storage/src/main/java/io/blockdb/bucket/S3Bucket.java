@@ -317,10 +317,7 @@ final class S3Bucket implements Bucket {
             List<Version> batch = versions.subList(from, Math.min(versions.size(), from + PAGE));
             try {
                 refused.addAll(deleteBatch(batch));
-            } catch (IOException e) {
-                if (!S3Connection.isPermanent(e)) {
-                    throw e;
-                }
+            } catch (RefusedException e) {
                 refused.addAll(deleteEach(batch));
             }
         }
@@ -380,10 +377,7 @@ final class S3Bucket implements Bucket {
         List<Version> versions = new ArrayList<>();
         try {
             allVersions(name, "", versions::add);
-        } catch (IOException e) {
-            if (!S3Connection.isPermanent(e)) {
-                throw e;
-            }
+        } catch (RefusedException e) {
             return unlisted + ": " + e.getMessage();
         }
         if (versions.isEmpty()) {

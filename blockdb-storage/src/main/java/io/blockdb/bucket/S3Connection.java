@@ -170,12 +170,14 @@ final class S3Connection {
             if (isTransient(answer)) {
                 return new Bucket.UnavailableException(message);
             }
-            return answer.statusCode() / 100 == 4
+            return answer.statusCode() / 100 == 4 || answer.statusCode() == 501
                     ? new Bucket.RefusedException(message, code(answer).equals("AccessDenied"))
                     : new IOException(message);
         } else if (e instanceof ApiCallAttemptTimeoutException || e.getCause() instanceof HttpTimeoutException) {
             return new Bucket.UnavailableException(
                     what + " took more than " + url.timeout().toSeconds() + " s");
+        } else if (e instanceof UnsupportedOperationException) {
+            return new Bucket.RefusedException(what + " failed: " + e.getMessage(), false);
         } else if (Thread.currentThread().isInterrupted()) {
             return new InterruptedIOException(what + " was interrupted");
         }
@@ -214,12 +216,5 @@ final class S3Connection {
     /** The error code of S3 with which a call failed, or the empty text. */
     static String code(IOException failure) {
         return failure.getCause() instanceof S3Exception answer ? code(answer) : "";
-    }
-
-    /** Whether the store refuses a call or does not know it, so that asking again does not help. */
-    static boolean isPermanent(IOException failure) {
-        return failure instanceof Bucket.RefusedException
-                || status(failure) == 501
-                || failure.getCause() instanceof UnsupportedOperationException;
     }
 }

@@ -45,7 +45,7 @@ class FakeS3BucketTest extends S3Contract {
         }
         server.ignoreVersionListings();
         assertFinds("does not list the versions", bucket);
-        assertThrows(IOException.class, () -> bucket.delete("values/1"));
+        assertThrows(Bucket.RefusedException.class, () -> bucket.delete("values/1"));
         assertEquals(List.of(), bucket.list("", "", 10));
     }
 

@@ -7,6 +7,7 @@ import io.blockdb.db.DutyStatus.State;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
+import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.RetentionRule;
@@ -128,6 +129,10 @@ public final class RetentionSweeper {
         ReadView view = views.now();
         List<Task> tasks = tasks(view);
         doneAt.keySet().retainAll(tasks);
+        String doubt = clock.doubt();
+        if (doubt != null && !tasks.isEmpty()) {
+            return StepResult.paused(doubt);
+        }
         if (!tasks.isEmpty() && leap.isRecent(view.timeMicros())) {
             long overdue = overdueSeconds(1);
             return overdue <= 0
@@ -211,6 +216,10 @@ public final class RetentionSweeper {
     /** As {@code Retention.eraseDue}. */
     public long eraseDue() throws IOException {
         state.checkWritable();
+        String doubt = clock.doubt();
+        if (doubt != null) {
+            throw new ReadOnlyException("nothing is erased for its age while " + doubt, null);
+        }
         long erased = 0;
         int refusals = 0;
         for (boolean more = true; more; ) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.CliHarness.Result;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
@@ -286,7 +287,9 @@ class RemoteParityTest {
     void retentionAndHolds() throws IOException {
         same("table", "create", "kept", "--erasable", "--keep", "10y").done();
         same("table", "alter", "kept", "--keep", "9y");
-        same("table", "alter", "kept", "--erase-after", "11y").done();
+        assertEquals(
+                ExitCode.DONE,
+                same("table", "alter", "kept", "--erase-after", "11y").exit());
         same("table", "list", "--output", "csv").done();
         same("hold", "place", "h", "--table", "kept", "--prefix", "ada/", "--reason", "order")
                 .done();

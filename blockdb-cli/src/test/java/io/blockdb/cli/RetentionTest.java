@@ -29,7 +29,7 @@ class RetentionTest {
         cli = new CliHarness(temp.resolve("data"));
     }
 
-    private void fails(int exit, String message, String command) {
+    private void says(int exit, String message, String command) {
         CliHarness.Result result = cli.run(command.split(" ", -1));
         assertEquals(exit, result.exit(), result::err);
         assertTrue(result.err().contains(message), result::err);
@@ -41,12 +41,12 @@ class RetentionTest {
 
     @Test
     void badInputCreatesNothing() {
-        fails(ExitCode.USAGE, "--keep: expected a period", "table create t --keep 6m");
-        fails(ExitCode.USAGE, "needs --erasable", "table create t --erase-after 1y");
-        fails(ExitCode.USAGE, "must be kept for 2y", "table create t --erasable --keep 2y --erase-after 1y");
-        fails(ExitCode.USAGE, "say what to change", "table alter t");
-        fails(ExitCode.USAGE, "name of a hold", "hold place a/b --table t --reason r");
-        fails(ExitCode.USAGE, "takes no KEY", "erase --due --table t");
+        says(ExitCode.USAGE, "--keep: expected a period", "table create t --keep 6m");
+        says(ExitCode.USAGE, "needs --erasable", "table create t --erase-after 1y");
+        says(ExitCode.USAGE, "must be kept for 2y", "table create t --erasable --keep 2y --erase-after 1y");
+        says(ExitCode.USAGE, "say what to change", "table alter t");
+        says(ExitCode.USAGE, "name of a hold", "hold place a/b --table t --reason r");
+        says(ExitCode.USAGE, "takes no KEY", "erase --due --table t");
         assertFalse(Files.exists(cli.directory()));
     }
 
@@ -60,16 +60,27 @@ class RetentionTest {
             db.put(TableName.of("t"), new byte[] {'b'}, new byte[] {'2'});
         }
         assertEquals(ExitCode.DONE, cli.run("put", "c", "3", "-t", "t").exit());
-        done("table alter t --keep 10y --erase-after 11y");
+        cli.terminals("012").input("n\n");
+        says(ExitCode.NO, "Due now in table 't': 2 values", "table alter t --erase-after 20y");
+        says(ExitCode.NO, "Nothing was changed", "table create t --erasable --erase-after 20y");
+        assertFalse(done("table list --output csv").contains("20y"));
+        says(ExitCode.DONE, ": 0 values", "table alter t --erase-after 500y --yes");
+        done("table alter t --erase-after 600y");
+        cli.input("y\n");
+        says(ExitCode.DONE, "Erase values after 20y? [y/N]", "table alter t --erase-after 20y");
+        cli.terminals("").input("");
+        says(ExitCode.DONE, ": 2 values", "table alter t --keep 10y --erase-after 11y");
         assertTrue(done("table list --output csv").contains(",10y,11y"));
         done("hold place h --table t --prefix 61 --key-encoding hex --reason order");
-        fails(ExitCode.NO, "hold 'h' covers its key", "erase a -t t --sequence 3 --reason r");
-        fails(ExitCode.NO, "keeps its values for 10y", "erase c -t t --sequence 5 --reason r");
-        fails(ExitCode.NO, "can only grow", "table alter t --keep 9y");
+        says(ExitCode.NO, "hold 'h' covers its key", "erase a -t t --sequence 3 --reason r");
+        says(ExitCode.NO, "keeps its values for 10y", "erase c -t t --sequence 5 --reason r");
+        says(ExitCode.NO, "can only grow", "table alter t --keep 9y");
 
+        says(ExitCode.DONE, ": 1 value.", "table alter t --erase-after 3700d");
         assertEquals("Erased 1 value\n", done("erase --due"));
         assertEquals("1\n", done("get a -t t"));
         done("hold release h");
+        says(ExitCode.DONE, ": 1 value.", "table alter t --erase-after 3690d");
         assertEquals("{\"erased\":1}\n", done("erase --due --output json"));
         assertEquals("3\n", done("get c -t t"));
         done("verify");

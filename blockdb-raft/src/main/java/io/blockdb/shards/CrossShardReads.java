@@ -7,6 +7,7 @@ import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.LockedException;
 import io.blockdb.db.Operation;
@@ -22,6 +23,7 @@ import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.ReadPoint;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -345,5 +347,13 @@ public final class CrossShardReads {
             }
         }
         return List.copyOf(all.values());
+    }
+
+    DueCount countDue(TableName table, Duration period) throws IOException {
+        List<DueCount> counts = router.each(
+                router.all(), shard -> router.read(shard, source -> source.countDue(table, period.toSeconds())));
+        return new DueCount(
+                counts.stream().mapToLong(DueCount::values).sum(),
+                counts.stream().allMatch(DueCount::complete));
     }
 }

@@ -5,6 +5,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.Footprint;
 import io.blockdb.db.HistoryPage;
 import io.blockdb.db.Hits;
@@ -21,6 +22,7 @@ import io.blockdb.service.DatedCut;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.LocalStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -389,5 +391,10 @@ record LocalSource(LocalParticipant replica) implements Source {
     private DiffBound bound(DatedCut at, DiffQuery query) throws IOException {
         Moment moment = moment(query.table(), query.range(), at.cut());
         return moment.base.dated(at.time()).bound(moment.late);
+    }
+
+    @Override
+    public DueCount countDue(TableName table, long seconds) throws IOException {
+        return database().retention().countDue(table, Duration.ofSeconds(seconds));
     }
 }

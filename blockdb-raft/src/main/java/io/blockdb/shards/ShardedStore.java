@@ -3,6 +3,7 @@ package io.blockdb.shards;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
@@ -188,5 +189,10 @@ public final class ShardedStore implements HostedStore {
     private EndedTransaction ended(OutcomeEntry outcomeEntry) throws IOException {
         return new EndedTransaction(
                 outcomeEntry.outcome(), ledgers().get(outcomeEntry.shard()), BlockRef.of(outcomeEntry.block()));
+    }
+
+    @Override
+    public DueCount countDue(TableName table, Duration period) throws IOException {
+        return shards.run().reads().countDue(table, period);
     }
 }

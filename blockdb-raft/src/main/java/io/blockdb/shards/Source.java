@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.HistoryPage;
 import io.blockdb.db.Query;
 import io.blockdb.db.ShardLedger;
@@ -137,4 +138,6 @@ interface Source {
 
     /** A page of changes, without large values. */
     DiffPage diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
+
+    DueCount countDue(TableName table, long seconds) throws IOException;
 }

@@ -57,6 +57,11 @@ public final class Retention {
         return writePath.define(List.of(Operation.SetRetention.of(table, null, period)), author);
     }
 
+    /** Counts the values that {@link #eraseAfter} would erase at once. It reads the ledger for up to 15 seconds. */
+    public DueCount countDue(TableName table, Duration period) throws IOException {
+        return sweeper.countDue(views.get(), table, Duration.ofSeconds(RetentionRule.seconds(period)));
+    }
+
     /**
      * Erases now what {@link #eraseAfter} would erase in the background, and returns when the bytes are overwritten and
      * their space is free. It trusts the clock, even if that has just leapt ahead.

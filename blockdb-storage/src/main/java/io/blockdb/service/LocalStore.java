@@ -4,6 +4,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.LedgerFeed;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
@@ -190,5 +191,11 @@ public final class LocalStore implements HostedStore {
             TransactionOutcome unused = replica.database().transactions().abort(transaction, reason);
         }
         return Objects.requireNonNull(outcome(transaction));
+    }
+
+    @Override
+    public DueCount countDue(TableName table, Duration period) throws IOException {
+        Task.await(replica.awaitCurrent(Consistency.LINEARIZABLE, 0));
+        return replica.database().retention().countDue(table, period);
     }
 }

@@ -1,7 +1,9 @@
 package io.blockdb.service;
 
+import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.Operation;
 import io.blockdb.db.WriteBatch;
 import java.io.IOException;
@@ -51,4 +53,7 @@ public interface Store {
      * @return its entries in the first ledger
      */
     Commit define(List<Operation> definitions, String author) throws IOException;
+
+    /** As {@link io.blockdb.db.Retention#countDue}, in all ledgers. */
+    DueCount countDue(TableName table, Duration period) throws IOException;
 }

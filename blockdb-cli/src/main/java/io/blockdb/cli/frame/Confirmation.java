@@ -11,6 +11,11 @@ import java.util.Locale;
 public final class Confirmation {
     private Confirmation() {}
 
+    /** Whether a person sees the messages and types the input. */
+    public static boolean isOnTerminal(CliSession session) {
+        return session.streams().inIsTerminal() && session.streams().errIsTerminal();
+    }
+
     /**
      * Asks a question, and returns whether the answer is yes.
      *
@@ -19,7 +24,7 @@ public final class Confirmation {
      */
     public static boolean ask(CliSession session, String question, String effect) throws IOException {
         Streams streams = session.streams();
-        if (!streams.inIsTerminal() || !streams.errIsTerminal() || session.shared() != null) {
+        if (!isOnTerminal(session) || session.shared() != null) {
             throw new UsageException(effect + ": confirm it with --yes");
         }
         session.out().flush();

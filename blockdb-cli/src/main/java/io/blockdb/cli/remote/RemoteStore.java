@@ -1,6 +1,7 @@
 package io.blockdb.cli.remote;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiConnection;
@@ -12,6 +13,7 @@ import io.blockdb.client.wire.TxCalls;
 import io.blockdb.client.wire.Write;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.Operation;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.Moment;
@@ -145,5 +147,10 @@ public final class RemoteStore implements Store {
             call = AdminCalls.defineTable(definitions);
         }
         return execute(call.map(AdminCalls::commit));
+    }
+
+    @Override
+    public DueCount countDue(TableName table, Duration period) throws IOException {
+        return execute(AdminCalls.countDue(table, period));
     }
 }

@@ -1,6 +1,15 @@
 package io.blockdb.cli.tables;
 
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.frame.Confirmation;
+import io.blockdb.db.DueCount;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.service.TableDefinitions;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
+import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -19,6 +28,9 @@ final class RetentionOptions {
             description = "Erase older values for good, also those that exist already; or off.")
     private @Nullable String eraseAfter;
 
+    @Option(names = "--yes", description = "With --erase-after: do not ask on a terminal.")
+    private boolean yes;
+
     boolean given() {
         return keep != null || eraseAfter != null;
     }
@@ -31,5 +43,41 @@ final class RetentionOptions {
     @Nullable
     Duration eraseAfter() {
         return TableDefinitions.period("--erase-after", eraseAfter);
+    }
+
+    /**
+     * If the period of an existing table is set or shortened, says how many values are due, and asks on a terminal.
+     *
+     * @return whether to go on
+     */
+    boolean confirm(CliSession session, Database db, TableName table) throws IOException {
+        Duration period = eraseAfter();
+        if (period == null
+                || period.isZero()
+                || db.now().tables(false).stream()
+                        .filter(each -> each.info().name().equals(table))
+                        .map(each -> each.retention().eraseAfter())
+                        .noneMatch(before -> before.isZero() || period.compareTo(before) < 0)) {
+            return true;
+        }
+        String due;
+        try {
+            DueCount count = db.store().countDue(table, period);
+            due = (count.complete() ? "" : "at least ") + CountFormat.format(count.values(), "value");
+        } catch (IOException e) {
+            // A server of an older release cannot count, and must still take the rule.
+            due = "an unknown number of values (" + Text.printable(String.valueOf(e.getMessage())) + ")";
+        }
+        session.messages()
+                .line("Due now in table '" + table + "': " + due
+                        + ". Erasing cannot be undone, and reaches the continuous backup");
+        String effect = "values after " + RetentionRule.text(period);
+        if (yes
+                || !Confirmation.isOnTerminal(session)
+                || Confirmation.ask(session, "Erase " + effect + "?", "this would erase " + effect)) {
+            return true;
+        }
+        session.messages().line("Nothing was changed");
+        return false;
     }
 }

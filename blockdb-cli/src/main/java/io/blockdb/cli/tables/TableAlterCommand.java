@@ -15,6 +15,7 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -82,13 +83,20 @@ final class TableAlterCommand extends BaseCommand {
                 retention.keep(),
                 retention.eraseAfter(),
                 proved == null ? null : proved == Switch.ON);
-        Commit commit = database().signing(db -> {
+        Optional<Commit> confirmed = database().signing(db -> {
+            if (!retention.confirm(session(), db, table)) {
+                return Optional.empty();
+            }
             Commit altered = db.define(changes);
             if (proved == Switch.ON) {
                 ProvedRead.prepare(session(), db, table);
             }
-            return altered;
+            return Optional.of(altered);
         });
+        if (confirmed.isEmpty()) {
+            return ExitCode.NO;
+        }
+        Commit commit = confirmed.get();
         String sentence = commit.existing() ? "Table %s already has this setting" : "Successfully altered table %s";
         TableChangePrinter.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
         return ExitCode.DONE;

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -88,13 +89,20 @@ final class TableCreateCommand extends BaseCommand {
         }
         List<Operation> definitions = TableDefinitions.create(
                 new Operation.CreateTable(table, chosen, erasable), retention.keep(), retention.eraseAfter(), proved);
-        Commit commit = database().writing(db -> {
+        Optional<Commit> confirmed = database().writing(db -> {
+            if (!retention.confirm(session(), db, table)) {
+                return Optional.empty();
+            }
             Commit created = db.define(definitions);
             if (proved) {
                 ProvedRead.prepare(session(), db, table);
             }
-            return created;
+            return Optional.of(created);
         });
+        if (confirmed.isEmpty()) {
+            return ExitCode.NO;
+        }
+        Commit commit = confirmed.get();
         String sentence = commit.existing() ? "Table %s already exists" : "Successfully created table %s";
         TableChangePrinter.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
         return ExitCode.DONE;

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
@@ -43,6 +44,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -420,5 +422,22 @@ public abstract class StoreContract {
                 store().define(new Operation.ReleaseHold("case", "closed"), "").existing());
         assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.ReleaseHold("case", ""), ""));
         assertEquals(List.of(), read(ReadPoint.NOW).holds());
+    }
+
+    @Test
+    @Tag("full")
+    void countsWhatAPeriodWouldErase() throws Exception {
+        TableName table = TableName.of("aging");
+        store().define(new Operation.CreateTable(table, TablePolicy.VERSIONED, true), "");
+        WriteBatch batch = new WriteBatch();
+        for (int i = 0; i < KEYS; i++) {
+            batch.put(table, bytes(key(i)), bytes("v"));
+        }
+        write(batch);
+        assertEquals(new DueCount(0, true), store().countDue(table, Duration.ofDays(1)));
+        while (!store().countDue(table, Duration.ofSeconds(1)).equals(new DueCount(KEYS, true))) {
+            Thread.sleep(50);
+        }
+        assertEquals("v", text(get(table, key(0))));
     }
 }

@@ -5,6 +5,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.Hold;
 import io.blockdb.db.IndexInfo;
@@ -302,5 +303,15 @@ public final class AdminCalls {
 
     static ApiCall<ResponseFields> done(ApiRequest request) {
         return request.reading(fields -> fields);
+    }
+
+    /** How many values a period would erase at once. */
+    public static ApiCall<DueCount> countDue(TableName table, Duration period) {
+        return ApiRequest.get("/api/v1/tables")
+                .segment(table.toString())
+                .segment("due")
+                .with("erase_after", RetentionRule.text(period))
+                .slow()
+                .reading(count -> new DueCount(count.count("due"), count.isTrue("complete")));
     }
 }

@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
@@ -340,5 +341,11 @@ public final class GuardedStore implements HostedStore {
             throw new ForbiddenException("aborting a transaction writes to the ledger: this requires the role writer");
         }
         return store.abort(transaction, reason);
+    }
+
+    @Override
+    public DueCount countDue(TableName table, Duration period) throws IOException {
+        guard.confirmAdmin();
+        return store.countDue(table, period);
     }
 }

@@ -14,6 +14,8 @@ record AskingAboutRetention(Asking asking) {
             asking.request(id).with("name", "nowhere").expect(404);
             asking.request(id).with("name", "kept").body("{\"keep\":\"9y\"}").expect(409);
         }
+        asking.request("countDue").expect(200);
+        asking.request("countDue").with("erase_after", "6m").expect(400);
         asking.request("listTables").expect(200);
         asking.request("placeHold").expect(201);
         asking.request("placeHold").expect(200);

@@ -3,6 +3,7 @@ package io.blockdb.db.commit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.DutyStatus.State;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
@@ -55,6 +56,9 @@ public final class RetentionSweeper {
 
     /** A table rests for a hundredth of its period, up to this. In a cluster, each erasure purges the Raft log. */
     private static final Duration REST_MAX = Duration.ofMinutes(1);
+
+    /** Less than members and clients wait for an answer. */
+    private static final Duration COUNT_TIME_MAX = Duration.ofSeconds(15);
 
     /** How often {@link #eraseDue} finds a step again that others have overtaken. */
     private static final int ATTEMPTS_MAX = 100;
@@ -211,6 +215,12 @@ public final class RetentionSweeper {
             doneAt.put(task, clock.nanos());
         }
         return !last;
+    }
+
+    /** As {@code Retention.countDue}. */
+    public DueCount countDue(ReadView view, TableName table, Duration period) throws IOException {
+        long begin = clock.nanos();
+        return SweepStep.count(state, view, table, period, () -> clock.nanos() - begin < COUNT_TIME_MAX.toNanos());
     }
 
     /** As {@code Retention.eraseDue}. */

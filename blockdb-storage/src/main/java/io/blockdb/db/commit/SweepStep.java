@@ -1,6 +1,7 @@
 package io.blockdb.db.commit;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.Revision;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
@@ -10,11 +11,15 @@ import io.blockdb.db.rules.SweepsTable;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.db.state.RetentionReader;
+import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +62,7 @@ record SweepStep(List<Long> due, SweepsTable.Progress progress, boolean last) {
                 return new SweepStep(due, new SweepsTable.Progress(next, held, view.entries()), true);
             }
             EntryLeaf leaf = block.leaf((int) (next - block.header().firstSequence()));
-            if (leaf.saltLength() > 0 && leaf.isOf(table) && !state.isErased(next)) {
+            if (isErasable(state, table, leaf, next)) {
                 if (protection.blockingReason(leaf.key(), written, view.timeMicros()) == null) {
                     due.add(next);
                 } else if (held < 0) {
@@ -66,6 +71,42 @@ record SweepStep(List<Long> due, SweepsTable.Progress progress, boolean last) {
             }
         }
         return new SweepStep(due, new SweepsTable.Progress(next, held, view.entries()), next >= view.entries());
+    }
+
+    /** Counts what all steps would erase if the table had another period, as long as {@code inTime} says so. */
+    static DueCount count(LedgerState state, ReadView view, TableName table, Duration period, BooleanSupplier inTime)
+            throws IOException {
+        ErasureProtection protection = RetentionReader.protection(view, table);
+        long first = start(view, table, null).next();
+        long due = 0;
+        if (period.isZero() || first >= view.entries()) {
+            return new DueCount(0, true);
+        }
+        Ledger ledger = state.ledger();
+        try (LedgerCursor cursor = ledger.blocksFrom(
+                ledger.pointAt(ledger.bodyOfSequence(first).header().height()))) {
+            for (LedgerBlock block = cursor.next(); block != null; block = cursor.next()) {
+                long written = block.header().timestamp();
+                if (ErasureProtection.reaches(written, period) > view.timeMicros()) {
+                    break;
+                } else if (!inTime.getAsBoolean()) {
+                    return new DueCount(due, false);
+                }
+                for (int i = 0; i < block.entryCount(); i++) {
+                    EntryLeaf leaf = block.leaf(i);
+                    if (isErasable(state, table, leaf, block.header().firstSequence() + i)
+                            && protection.blockingReason(leaf.key(), written, view.timeMicros()) == null) {
+                        due++;
+                    }
+                }
+            }
+        }
+        return new DueCount(due, true);
+    }
+
+    private static boolean isErasable(LedgerState state, TableName table, EntryLeaf leaf, long sequence)
+            throws IOException {
+        return leaf.saltLength() > 0 && leaf.isOf(table) && !state.isErased(sequence);
     }
 
     private static SweepsTable.Progress start(ReadView view, TableName table, SweepsTable.@Nullable Progress known)

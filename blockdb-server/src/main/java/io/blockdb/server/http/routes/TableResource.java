@@ -3,6 +3,7 @@ package io.blockdb.server.http.routes;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DueCount;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
@@ -42,6 +43,7 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
                         "/api/v1/tables",
                         RouteAccess.ADMIN,
                         RequestBodyReader.small(TableResource::create)),
+                new Route(HandlerType.GET, "/api/v1/tables/{name}/due", RouteAccess.ADMIN, TableResource::due),
                 new Route(HandlerType.PATCH, "/api/v1/tables/{name}", RouteAccess.ADMIN, alter),
                 // For clients without PATCH, such as the JDK's HttpURLConnection.
                 new Route(HandlerType.POST, "/api/v1/tables/{name}", RouteAccess.ADMIN, alter));
@@ -121,6 +123,19 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
                 TableDefinitions.alter(name, erasable, period(body, "keep"), period(body, "erase_after"), proved), "");
         TableInfo info = store.table(name);
         answer(ctx, name, info.policy(), erasable == null ? info.erasable() : erasable, commit);
+    }
+
+    private static void due(Context ctx) throws IOException {
+        GuardedStore store = LedgerResolver.store(ctx);
+        Duration period = TableDefinitions.period("erase_after", ctx.queryParam("erase_after"));
+        if (period == null) {
+            throw new IllegalArgumentException("erase_after is missing: give a period such as 90d");
+        }
+        DueCount due = store.countDue(NameValidator.clientTable(ctx.pathParam("name")), period);
+        HttpReplies.success(ctx, json -> {
+            json.writeNumberField("due", due.values());
+            json.writeBooleanField("complete", due.complete());
+        });
     }
 
     private static @Nullable Duration period(JsonBody body, String field) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Servers with TLS: which certificates a command trusts, and which it presents. */
 @Timeout(120)
 class RemoteTlsTest {
-    private static final char[] PASSWORD = "changeit".toCharArray();
+    static final char[] PASSWORD = "changeit".toCharArray();
     private static final String TABLES = "{'success':true,'height':3,'entries':4,'tables':[]}";
 
     @TempDir
@@ -38,12 +38,12 @@ class RemoteTlsTest {
 
     @BeforeAll
     static void makeCertificates() throws Exception {
-        server = identity("server", "EC");
-        client = identity("client", "RSA");
+        server = identity(temp, "server", "EC");
+        client = identity(temp, "client", "RSA");
     }
 
     /** A key with its own certificate, also written in PEM. */
-    private static KeyStore identity(String name, String algorithm) throws Exception {
+    static KeyStore identity(Path temp, String name, String algorithm) throws Exception {
         Path file = temp.resolve(name + ".p12");
         Process keytool = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
@@ -76,8 +76,14 @@ class RemoteTlsTest {
         try (InputStream in = Files.newInputStream(file)) {
             store.load(in, PASSWORD);
         }
-        pem(name + ".crt", "CERTIFICATE", store.getCertificate(name).getEncoded());
-        pem(name + ".key", "PRIVATE KEY", store.getKey(name, PASSWORD).getEncoded());
+        pem(
+                temp.resolve(name + ".crt"),
+                "CERTIFICATE",
+                store.getCertificate(name).getEncoded());
+        pem(
+                temp.resolve(name + ".key"),
+                "PRIVATE KEY",
+                store.getKey(name, PASSWORD).getEncoded());
         return store;
     }
 
@@ -89,10 +95,9 @@ class RemoteTlsTest {
         }
     }
 
-    private static void pem(String name, String kind, byte[] content) throws IOException {
+    private static void pem(Path file, String kind, byte[] content) throws IOException {
         String lines = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content);
-        Files.writeString(
-                temp.resolve(name), "-----BEGIN " + kind + "-----\n" + lines + "\n-----END " + kind + "-----\n");
+        Files.writeString(file, "-----BEGIN " + kind + "-----\n" + lines + "\n-----END " + kind + "-----\n");
     }
 
     private static ScriptedServer start(boolean needClient) throws Exception {

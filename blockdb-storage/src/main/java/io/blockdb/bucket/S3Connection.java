@@ -183,9 +183,10 @@ final class S3Connection {
         }
         String message =
                 what + " failed" + detail(hasCause(e, ConnectException.class) ? "no connection" : e.getMessage());
-        return hasCause(e, IOException.class) && !hasCause(e, CertificateException.class)
-                ? new Bucket.UnavailableException(message)
-                : new IOException(message);
+        if (hasCause(e, CertificateException.class)) {
+            return new IOException(message + ". If the store has an authority of its own, name it in AWS_CA_BUNDLE");
+        }
+        return hasCause(e, IOException.class) ? new Bucket.UnavailableException(message) : new IOException(message);
     }
 
     static boolean hasCause(Throwable failure, Class<? extends Throwable> type) {

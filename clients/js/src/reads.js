@@ -403,6 +403,9 @@ export class Reads {
       const items = page.list("groups").map((group) => ({
         count: Number(group.text("count", /^\d+$/)),
         values: /** @type {Group["values"]} */ (new Fields(group.all.values).all),
+        ...(group.all.mixed_currencies
+          ? { mixedCurrencies: /** @type {Record<string, string[]>} */ (new Fields(group.all.mixed_currencies).all) }
+          : {}),
       }));
       return { items, cursor: page.textIfAny("cursor") };
     };

@@ -143,6 +143,8 @@ export interface Group {
   count: number;
   /** By names such as "sum(total)". Numbers are strings with all their digits. */
   values: Record<string, string | boolean | null>;
+  /** A warning, if a sum may mix currencies: up to five values of each currency field that has several. */
+  mixedCurrencies?: Record<string, string[]>;
 }
 
 /** What `search` does. The texts are those of `find` and `groups`. */
@@ -400,6 +402,7 @@ export interface Problem {
   reason?: string;
   operations?: number[];
   currentSequence?: number;
+  sheets?: string[];
   retryAfter?: number;
   foreign?: boolean;
 }

@@ -149,6 +149,12 @@ def test_find(db: Client, table: str) -> None:
         list(db.find("name = = 1", table=table))
 
 
+def test_a_sum_warns_of_mixed_currencies(db: Client, table: str) -> None:
+    db.batch(Put(name, f'{{"currency":"{name}","total":1}}', table=table) for name in ("USD", "EUR"))
+    [group] = db.groups(table=table, sum="total", verify=False)
+    assert group.mixed_currencies == {"currency": ["EUR", "USD"]}
+
+
 def test_sums_groups_and_counts(db: Client, table: str) -> None:
     totals = [("a", "0.1"), ("a", "12345678901234567.2"), ("b", "7"), ("b", '"12,40"')]
     first = db.batch(Put(str(i), f'{{"who":"{who}","total":{n}}}', table=table) for i, (who, n) in enumerate(totals))

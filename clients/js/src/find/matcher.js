@@ -14,11 +14,11 @@ const [FALSE, UNKNOWN, TRUE] = [0, 1, 2];
 
 /** The fields of one entry. */
 export class Row {
-  #nodes;
+  nodes;
 
   /** @param {Uint8Array | null} value */
   constructor(value) {
-    this.#nodes = value ? nodesOf(value) : [];
+    this.nodes = value ? nodesOf(value) : [];
     this.erased = !value;
   }
 
@@ -28,7 +28,7 @@ export class Row {
    * @param {Field} field
    */
   nodesIn({ path }) {
-    return this.#nodes.filter(({ field, type }) => field === path && type !== "null" && type !== "array");
+    return this.nodes.filter(({ field, type }) => field === path && type !== "null" && type !== "array");
   }
 
   /**

@@ -2,6 +2,7 @@
 
 import { compare } from "../codec.js";
 import { missingValue } from "../errors.js";
+import { Currencies } from "./currencies.js";
 import { Matcher, Row } from "./matcher.js";
 import { parseColumns } from "./parser.js";
 import { formatTime, parseFieldTime } from "./times.js";
@@ -81,7 +82,7 @@ class GapCounter {
 }
 
 class Groups {
-  /** @type {Map<string, {count: number, cells: (Cell | undefined)[]}>} by their places in the order */
+  /** @type {Map<string, {count: number, cells: (Cell | undefined)[], currencies?: Currencies}>} by their places in the order */
   #groups = new Map();
   #columns;
 
@@ -120,7 +121,13 @@ class Groups {
     const cells = this.cellsOf(row);
     const place = this.#columns.map(({ role }, i) => (role === "group" ? (cells[i]?.encoded ?? BEHIND) : "")).join("");
     const before = this.#groups.get(place);
+    const currencies = before?.currencies ?? new Currencies();
+    if (this.#columns.some(({ role }, i) => role === "sum" && cells[i])) {
+      const amounts = this.#columns.filter(({ role }) => role === "sum").map(({ field }) => field.path);
+      currencies.add(row.nodes, amounts);
+    }
     this.#groups.set(place, {
+      currencies,
       count: (before?.count ?? 0) + 1,
       cells: this.#columns.map((column, i) => combined(column, before?.cells[i], cells[i])),
     });
@@ -130,9 +137,10 @@ class Groups {
   all() {
     return [...(this.#columns.length > 0 ? this.#groups : [])]
       .sort(([one], [other]) => byText(one, other))
-      .map(([, { count, cells }]) => ({
+      .map(([, { count, cells, currencies }]) => ({
         count,
         values: Object.fromEntries(this.#columns.map(({ name }, i) => [name, cells[i]?.shown ?? null])),
+        ...currencies?.warning(),
       }));
   }
 }

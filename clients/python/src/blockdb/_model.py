@@ -174,6 +174,8 @@ class Group:
     """By names such as `date:month` and `sum(total)`. A number is an `int` or an exact `Decimal`."""
     gaps: tuple[Gap, ...]
     """What the whole search could not read, so that its sums lack it."""
+    mixed_currencies: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    """A warning, if a sum may mix currencies: up to five values of each currency field that has several."""
 
 
 @dataclass(frozen=True)
@@ -294,7 +296,15 @@ def read_groups(page: Fields) -> list[Group]:
         Gap(gap.required("field", str), gap.required("missing", int), gap.required("unreadable", int))
         for gap in (page.objects("gaps") if "gaps" in page else ())
     )
-    return [Group(each.required("count", int), each.required("values", dict), gaps) for each in page.objects("groups")]
+    return [
+        Group(
+            each.required("count", int),
+            each.required("values", dict),
+            gaps,
+            each.optional("mixed_currencies", dict) or {},
+        )
+        for each in page.objects("groups")
+    ]
 
 
 def read_table(fields: Fields) -> Table:

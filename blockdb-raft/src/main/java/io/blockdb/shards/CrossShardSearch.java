@@ -15,6 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +58,10 @@ public final class CrossShardSearch {
         }
 
         /** Everything but the entries. */
-        Hits rest(Query query) {
+        Hits rest(Query query, List<CurrencyValues> currencies) {
+            Map<Integer, Map<String, List<String>>> ofGroups = currencies.stream()
+                    .collect(Collectors.groupingBy(
+                            CurrencyValues::group, Collectors.toMap(CurrencyValues::field, CurrencyValues::values)));
             List<String> names = query.columns();
             return new Hits(
                     List.of(),
@@ -65,9 +70,27 @@ public final class CrossShardSearch {
                     result.examined,
                     result.index,
                     gaps,
-                    groups.stream().map(group -> group.named(names)).toList());
+                    IntStream.range(0, groups.size())
+                            .mapToObj(i -> groups.get(i).named(names, ofGroups.getOrDefault(i, Map.of())))
+                            .toList());
         }
     }
+
+    /** An answer with the currencies of its groups. */
+    record Sums(Answer answer, List<CurrencyValues> currencies) {
+        static Sums of(Hits all) {
+            List<CurrencyValues> currencies = new ArrayList<>();
+            IntStream.range(0, all.groups().size())
+                    .forEach(i -> all.groups()
+                            .get(i)
+                            .currencies()
+                            .forEach((field, values) -> currencies.add(new CurrencyValues(i, field, values))));
+            return new Sums(Answer.of(List.of(), all.next(), all), currencies);
+        }
+    }
+
+    /** @param group its place in the answer */
+    record CurrencyValues(int group, String field, List<String> values) {}
 
     /** A {@link Hits.Group} between members. */
     record Group(long count, List<Cell> values, byte[] position) {
@@ -77,12 +100,12 @@ public final class CrossShardSearch {
             return new Group(group.count(), cells, group.position());
         }
 
-        Hits.Group named(List<String> names) {
+        Hits.Group named(List<String> names, Map<String, List<String>> currencies) {
             Map<String, @Nullable Object> named = new HashMap<>();
             for (int i = 0; i < values.size(); i++) {
                 named.put(names.get(i), values.get(i).value());
             }
-            return new Hits.Group(count, named, position);
+            return new Hits.Group(count, named, position, currencies);
         }
     }
 
@@ -122,7 +145,12 @@ public final class CrossShardSearch {
     static Page run(ShardRouter router, Query query, Cut cut, @Nullable Long time, Runnable goingOn)
             throws IOException {
         byte[] after = query.after();
-        boolean ordered = !query.order().isBlank() || query.isGrouped();
+        if (query.isGrouped()) {
+            Hits all = query.merged(router.each(
+                    router.all(), shard -> router.read(shard, source -> groups(source, query, cut, time, goingOn))));
+            return new Page(List.of(), all.next(), all);
+        }
+        boolean ordered = !query.order().isBlank();
         int first = after == null || ordered ? 0 : after.length < 2 ? -1 : after[0];
         if (first < 0 || first >= cut.heights().size()) {
             throw new IllegalArgumentException("the search cannot continue there: the position is of another search");
@@ -140,11 +168,26 @@ public final class CrossShardSearch {
                                             Source.ExtendedQuery.of(query), start, new DatedCut(cut, time)));
                     return ordered ? answer : inShard(shard, answer);
                 });
-        Hits rest =
-                query.merged(answers.stream().map(answer -> answer.rest(query)).toList());
-        return query.isGrouped()
-                ? new Page(List.of(), rest.next(), rest)
-                : merge(answers.stream().map(Answer::result).toList(), query.limit(), rest);
+        Hits rest = query.merged(
+                answers.stream().map(answer -> answer.rest(query, List.of())).toList());
+        return merge(answers.stream().map(Answer::result).toList(), query.limit(), rest);
+    }
+
+    static Hits groups(Source source, Query query, Cut cut, @Nullable Long time, Runnable goingOn) throws IOException {
+        if (source instanceof LocalSource here) {
+            return here.groups(query, cut, time, goingOn);
+        }
+        Source.ExtendedQuery inquiry = Source.ExtendedQuery.of(query);
+        try {
+            Sums sums = source.sum(inquiry, query.after(), cut, time);
+            return sums.answer.rest(query, sums.currencies);
+        } catch (NotServedException e) {
+            if (time != null) {
+                throw e;
+            }
+            // The member may be of a release that knows neither currencies nor such a time.
+            return source.inquire(inquiry, query.after(), cut).rest(query, List.of());
+        }
     }
 
     static Answer ask(Source source, Query query, byte @Nullable [] after, Cut cut, Runnable goingOn)
@@ -156,9 +199,7 @@ public final class CrossShardSearch {
         try {
             return source.inquire(inquiry, after, cut);
         } catch (NotServedException e) {
-            if (query.isGrouped()) {
-                throw e;
-            }
+
             // The member may be of a release that finds entries, but knows neither gaps nor groups.
             return new Answer(source.search(inquiry.question(), after, cut), List.of(), List.of());
         }

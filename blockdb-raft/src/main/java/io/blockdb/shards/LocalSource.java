@@ -293,6 +293,19 @@ record LocalSource(LocalParticipant replica) implements Source {
         return inquire(inquiry.query(), after, cut, new Deadline(Shards.READ_PATIENCE));
     }
 
+    @Override
+    public CrossShardSearch.Sums sum(ExtendedQuery inquiry, byte @Nullable [] after, Cut cut, @Nullable Long time)
+            throws IOException {
+        Query query = inquiry.query().after(after);
+        return CrossShardSearch.Sums.of(groups(query, cut, time, new Deadline(Shards.READ_PATIENCE)));
+    }
+
+    Hits groups(Query query, Cut cut, @Nullable Long time, Runnable goingOn) throws IOException {
+        Moment now = moment(query.table(), KeyRange.all(), cut);
+        Moment moment = time == null ? now : now.asOf(time);
+        return moment.base.search(query, goingOn, moment.late);
+    }
+
     CrossShardSearch.Answer inquire(Query query, byte @Nullable [] after, Cut cut, Runnable goingOn)
             throws IOException {
         return inquire(query, after, moment(query.table(), KeyRange.all(), cut), goingOn);

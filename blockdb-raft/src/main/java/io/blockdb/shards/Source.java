@@ -128,6 +128,10 @@ interface Source {
 
     CrossShardSearch.Answer inquire(ExtendedQuery inquiry, byte @Nullable [] after, Cut cut) throws IOException;
 
+    /** As {@link #inquire}, for groups with their currencies. The time decides what has expired; null is now. */
+    CrossShardSearch.Sums sum(ExtendedQuery inquiry, byte @Nullable [] after, Cut cut, @Nullable Long time)
+            throws IOException;
+
     List<CrossShardReads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException;
 
     /** The time of this shard's newest block in a cut. */

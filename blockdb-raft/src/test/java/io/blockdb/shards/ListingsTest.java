@@ -17,6 +17,7 @@ import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.Cut;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -142,7 +143,30 @@ final class ListingsTest extends WithThreeShards {
         Cut cut = shards.reads.cut();
         assertEquals(
                 result, CrossShardSearch.ask(older, query, null, cut, () -> {}).result());
-        assertThrows(NotServedException.class, () -> CrossShardSearch.ask(older, query.sum("n"), null, cut, () -> {}));
+        assertThrows(
+                NotServedException.class, () -> CrossShardSearch.groups(older, query.sum("n"), cut, null, () -> {}));
+    }
+
+    @Test
+    void currenciesComeFromEachMemberThatKnowsThem() throws IOException {
+        Hits.Group group =
+                new Hits.Group(1, Map.of("sum(n)", BigDecimal.TEN), new byte[1], Map.of("ccy", List.of("EUR")));
+        CrossShardSearch.Sums sums =
+                CrossShardSearch.Sums.of(new Hits(List.of(), 1, true, 1, null, List.of(), List.of(group)));
+        for (String served : List.of("sum", "inquire")) {
+            Source member = Calls.proxy(Source.class, (proxy, method, arguments) -> {
+                if (!method.getName().equals(served)) {
+                    throw new NotServedException("the member does not serve " + method.getName());
+                }
+                return served.equals("sum") ? sums : sums.answer();
+            });
+            Hits.Group found = CrossShardSearch.groups(
+                            member, Query.of(TABLE).sum("n"), shards.reads.cut(), null, () -> {})
+                    .groups()
+                    .get(0);
+            assertEquals(group.values(), found.values());
+            assertEquals(served.equals("sum") ? group.currencies() : Map.of(), found.currencies());
+        }
     }
 
     private List<Map.Entry<String, Integer>> pages(Query query, Cut cut) throws IOException {

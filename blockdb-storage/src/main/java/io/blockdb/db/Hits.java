@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,8 +68,23 @@ public record Hits(
      * @param values by the names of {@link Query#columns}: a {@code BigDecimal}, {@code String} or {@code Boolean}, or
      *     null if no entry of the group has a value there
      * @param position where the same query can continue behind this group
+     * @param currencies up to five values of each field that names the currency of a sum. A server sends only the
+     *     {@linkplain #mixedCurrencies mixed} ones
      */
-    public record Group(long count, Map<String, @Nullable Object> values, byte[] position) {}
+    public record Group(
+            long count, Map<String, @Nullable Object> values, byte[] position, Map<String, List<String>> currencies) {
+        /** A group without currencies. */
+        public Group(long count, Map<String, @Nullable Object> values, byte[] position) {
+            this(count, values, position, Map.of());
+        }
+
+        /** The currency fields with several values. Unless this is empty, a sum may have added euros to dollars. */
+        public Map<String, List<String>> mixedCurrencies() {
+            Map<String, List<String>> mixed = new TreeMap<>(currencies);
+            mixed.values().removeIf(each -> each.size() < 2);
+            return mixed;
+        }
+    }
 
     /**
      * An array, an object or a very long number that {@link Query#select} has taken from a value.

@@ -10,10 +10,11 @@ import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
- * Warns of the entries in which a search could not read a field.
+ * Warns of the entries in which a search could not read a field, and of sums that mix currencies.
  *
  * <p>Threading: one thread at a time.
  */
@@ -29,6 +30,9 @@ final class GapWarnings {
     /** For each field, the number of pages in which no entry had it. */
     private final Map<String, Integer> unknown = new HashMap<>();
 
+    /** The currencies of the first group that has several. */
+    private Map<String, List<String>> currencies = Map.of();
+
     private int pages;
 
     /** Whether the gaps are those of the whole table. */
@@ -42,6 +46,7 @@ final class GapWarnings {
         whole |= page.index() == null
                 && (query.isGrouped() || !query.order().isBlank() || (pages == 0 && page.next() == null));
         pages += page.examined() > 0 ? 1 : 0;
+        page.groups().forEach(group -> currencies = currencies.isEmpty() ? group.mixedCurrencies() : currencies);
         for (Gap gap : page.gaps()) {
             unknown.merge(gap.field(), gap.unknown() ? 1 : 0, Integer::sum);
             gaps.merge(gap.field(), gap, (a, b) -> isWorse(b, a) ? b : a);
@@ -73,6 +78,8 @@ final class GapWarnings {
     }
 
     void print(ErrorOutput messages) {
+        currencies.forEach((field, values) -> messages.warning("a sum mixes currencies, because " + field
+                + " has values such as " + String.join(", ", values) + "; add that field to --group-by"));
         for (Gap gap : gaps.values()) {
             if (unknown.getOrDefault(gap.field(), 0) == pages) {
                 messages.warning((whole ? "no entry" : "no entry that was read") + " has the field " + gap.field()

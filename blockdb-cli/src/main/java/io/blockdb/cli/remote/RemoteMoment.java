@@ -246,7 +246,7 @@ final class RemoteMoment implements Moment {
         List<Hits.Group> groups = new ArrayList<>();
         for (int i = seen; i < page.groups().size(); i++) {
             Hits.Group group = page.groups().get(i);
-            groups.add(new Hits.Group(group.count(), group.values(), position(i + 1, cursor)));
+            groups.add(new Hits.Group(group.count(), group.values(), position(i + 1, cursor), group.currencies()));
         }
         return matches(page, hits, groups);
     }

@@ -257,6 +257,19 @@ public abstract class StoreContract {
     }
 
     @Test
+    void aSumWarnsOfMixedCurrencies() throws IOException {
+        TableName table = filled();
+        WriteBatch batch = new WriteBatch();
+        List<String> currencies = List.of("CHF", "EUR", "GBP", "USD");
+        currencies.forEach(each -> batch.put(table, bytes(each), bytes("{\"n\":1,\"currency\":\"" + each + "\"}")));
+        write(batch);
+
+        SearchResultPage all = read(ReadPoint.NOW).find(Query.of(table).sum("n"), EntryDetail.KEY, () -> {});
+
+        assertEquals(currencies, all.groups().get(0).mixedCurrencies().get("currency"));
+    }
+
+    @Test
     void groupsGoOnBehindTheirPage() throws IOException {
         Query query =
                 Query.of(filled()).where("n in (1, 2) or not n < 10").sum("n").max("m");

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,10 +61,18 @@ public final class PagedQuery {
                     page.number("examined", 0),
                     page.textOrNull("index"),
                     page.objectsIfAny("gaps", Page::gap),
-                    page.objectsIfAny(
-                            "groups",
-                            each -> new Hits.Group(
-                                    each.count("count"), each.object("values").exact(), new byte[0])));
+                    page.objectsIfAny("groups", Page::group));
+        }
+
+        private static Hits.Group group(ResponseFields group) throws IOException {
+            Map<String, List<String>> currencies = new TreeMap<>();
+            if (group.has("mixed_currencies")) {
+                ResponseFields mixed = group.object("mixed_currencies");
+                for (String field : mixed.asMap().keySet()) {
+                    currencies.put(field, mixed.items(field, String.class));
+                }
+            }
+            return new Hits.Group(group.count("count"), group.object("values").exact(), new byte[0], currencies);
         }
 
         private static Hits.Gap gap(ResponseFields gap) throws IOException {

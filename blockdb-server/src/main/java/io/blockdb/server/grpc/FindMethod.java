@@ -11,6 +11,7 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
 import io.blockdb.service.SearchResultPage;
+import io.blockdb.v1.CurrencyField;
 import io.blockdb.v1.FindRequest;
 import io.blockdb.v1.FindResponse;
 import io.blockdb.v1.Gap;
@@ -120,6 +121,12 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
                 Group group = Group.newBuilder()
                         .setCount(next.count())
                         .putAllValues(texts(next.values()))
+                        .addAllMixedCurrencies(next.mixedCurrencies().entrySet().stream()
+                                .map(each -> CurrencyField.newBuilder()
+                                        .setField(each.getKey())
+                                        .addAllValues(each.getValue())
+                                        .build())
+                                .toList())
                         .build();
                 bytes += group.getSerializedSize();
                 answer.addGroups(group);

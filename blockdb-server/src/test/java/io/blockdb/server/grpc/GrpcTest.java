@@ -17,6 +17,8 @@ import io.blockdb.v1.BatchResponse;
 import io.blockdb.v1.BlockDbProto;
 import io.blockdb.v1.CreateTableRequest;
 import io.blockdb.v1.Entry;
+import io.blockdb.v1.FindRequest;
+import io.blockdb.v1.FindResponse;
 import io.blockdb.v1.GetResponse;
 import io.blockdb.v1.PutResponse;
 import io.blockdb.v1.ReadOptions;
@@ -230,5 +232,14 @@ final class GrpcTest extends GrpcContract {
                             .anyMatch(line -> line.startsWith("| `" + status + "`") && line.contains("`" + code + "`")),
                     code::name);
         }
+    }
+
+    @Test
+    void aSumWarnsOfMixedCurrencies() throws IOException {
+        client.call(GrpcClient.batch("paid", 0, 1, "{\"ccy\":\"EUR\",\"n\":1}"));
+        client.call(GrpcClient.batch("paid", 1, 2, "{\"ccy\":\"USD\",\"n\":1}"));
+        FindResponse sum = client.call(FindRequest.newBuilder().setTable("paid").setSum("n"), FindResponse.parser());
+        assertEquals(
+                List.of("EUR", "USD"), sum.getGroups(0).getMixedCurrencies(0).getValuesList());
     }
 }

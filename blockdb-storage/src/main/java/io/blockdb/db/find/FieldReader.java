@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FieldReader {
     private static final int DEPTH_MAX = 1000;
+    private static final int NAMES_KEPT_MAX = 1000;
     private static final int NUMBER_LENGTH_MAX = 1000;
     private static final int NAME_LENGTH_MAX = 50_000;
     private static final int EXPONENT_LENGTH_MAX = 9;
@@ -55,6 +56,7 @@ final class FieldReader {
     private final IntConsumer work;
     private final boolean plainTimes;
     private int tokens;
+    private int namesKept;
     private @Nullable JsonParser current;
 
     /** Receives the values of fields. */
@@ -72,12 +74,22 @@ final class FieldReader {
          * @param empty whether it is null, or an array, whose elements follow
          */
         default void other(int field, boolean empty) throws IOException {}
+
+        /** A field that {@link FieldReader#watchCurrenciesOf} asks for has a text. */
+        default void currency(String field, String text) {}
     }
 
     /** A place in the JSON values that leads to fields. */
     private static final class Node {
         final Map<String, Node> inside = new HashMap<>();
         final List<Target> here = new ArrayList<>(1);
+
+        /** The path of this object with a dot at its end, if its currencies are wanted. */
+        @Nullable
+        String prefix;
+
+        /** For names that were seen here, the field if it names a currency, and else an empty text. */
+        final Map<String, String> currencyFields = new HashMap<>();
     }
 
     private record Target(int field, Field.Conversion as) {}
@@ -96,6 +108,33 @@ final class FieldReader {
                 node = node.inside.computeIfAbsent(name, unused -> new Node());
             }
             node.here.add(new Target(i, fields.get(i).as()));
+        }
+    }
+
+    /** Also reports the currencies in the object that has one of the fields, and in the objects around it. */
+    void watchCurrenciesOf(Field amount) {
+        Node node = root;
+        String prefix = "";
+        for (int i = 0; i < amount.path().size() && prefix.length() < Currencies.FIELD_LENGTH_MAX; i++) {
+            node.prefix = prefix;
+            node = Objects.requireNonNull(node.inside.get(amount.path().get(i)));
+            prefix = new Field(amount.path().subList(0, i + 1), Field.Conversion.VALUE) + ".";
+        }
+    }
+
+    private void readCurrency(JsonParser json, Node node, String name) throws IOException {
+        String field = node.currencyFields.get(name);
+        if (field == null) {
+            field = Currencies.isName(name) ? node.prefix + new Field(List.of(name), Field.Conversion.VALUE) : "";
+            if (namesKept < NAMES_KEPT_MAX) {
+                namesKept++;
+                node.currencyFields.put(name, field);
+            }
+        }
+        if (!field.isEmpty()
+                && field.length() <= Currencies.FIELD_LENGTH_MAX
+                && json.getTextLength() <= Currencies.VALUE_LENGTH_MAX) {
+            sink.currency(field, json.getText());
         }
     }
 
@@ -172,7 +211,11 @@ final class FieldReader {
         } else if (token == JsonToken.START_OBJECT) {
             for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
                 Node inside = node.inside.get(name);
-                json.nextToken();
+                if (json.nextToken() == JsonToken.VALUE_STRING
+                        && node.prefix != null
+                        && name.length() <= Currencies.FIELD_LENGTH_MAX) {
+                    readCurrency(json, node, name);
+                }
                 if (inside == null) {
                     json.skipChildren();
                 } else {

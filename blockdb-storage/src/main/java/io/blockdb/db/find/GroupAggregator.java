@@ -32,7 +32,7 @@ public final class GroupAggregator {
     private static final int LENGTH_MAX = 1000;
 
     private static final long BYTES_MAX = 8 << 20;
-    private static final int BYTES_OF_GROUP = 150;
+    private static final int BYTES_OF_GROUP = 220;
     private static final int BYTES_OF_NUMBER = 200;
 
     /** In a position, in place of a value. It comes behind all of them. */
@@ -49,6 +49,8 @@ public final class GroupAggregator {
     /** The values of the entry that is being read. */
     private final @Nullable Object[] entry;
 
+    private final Currencies currenciesOfEntry = new Currencies();
+
     /** For each column, whether that entry has had a value in it. */
     private final boolean[] taken;
 
@@ -59,6 +61,7 @@ public final class GroupAggregator {
 
     private static final class Accumulator {
         final @Nullable Object[] values;
+        final Currencies currencies = new Currencies();
         long count;
 
         Accumulator(int columns) {
@@ -100,6 +103,8 @@ public final class GroupAggregator {
         }
         for (Hits part : parts) {
             for (Hits.Group group : part.groups()) {
+                all.begin();
+                group.currencies().forEach((field, values) -> values.forEach(value -> all.takeCurrency(field, value)));
                 all.add(names.stream().map(group.values()::get).toArray(), group.count());
             }
         }
@@ -110,6 +115,11 @@ public final class GroupAggregator {
     void begin() {
         Arrays.fill(entry, null);
         Arrays.fill(taken, false);
+        currenciesOfEntry.clear();
+    }
+
+    void takeCurrency(String field, String text) {
+        currenciesOfEntry.add(field, text);
     }
 
     /**
@@ -201,13 +211,20 @@ public final class GroupAggregator {
             bytes += size(position);
         }
         accumulator.count += count;
+        boolean summed = false;
         for (int i = 0; i < values.length; i++) {
             accumulator.values[i] = combined(columns.get(i), accumulator.values[i], values[i]);
+            summed |= values[i] != null && columns.get(i).role() == Role.SUM;
+        }
+        if (summed) {
+            bytes -= accumulator.currencies.bytes();
+            accumulator.currencies.addAll(currenciesOfEntry);
+            bytes += accumulator.currencies.bytes();
         }
         while (groups.size() > most || (groups.size() > 1 && bytes > BYTES_MAX)) {
-            byte[] last = groups.pollLastEntry().getKey();
-            bytes -= size(last);
-            end = last;
+            Map.Entry<byte[], Accumulator> last = groups.pollLastEntry();
+            bytes -= size(last.getKey()) + last.getValue().currencies.bytes();
+            end = last.getKey();
         }
     }
 
@@ -241,7 +258,11 @@ public final class GroupAggregator {
             for (int i = 0; i < names.size(); i++) {
                 values.put(names.get(i), accumulator.values[i]);
             }
-            page.add(new Hits.Group(accumulator.count, Collections.unmodifiableMap(values), position));
+            page.add(new Hits.Group(
+                    accumulator.count,
+                    Collections.unmodifiableMap(values),
+                    position,
+                    accumulator.currencies.byField()));
         });
         return page;
     }

@@ -88,6 +88,9 @@ public final class QueryMatcher {
         fields.addAll(byField.keySet());
         query.outputs().columns().forEach(column -> fields.add(column.field()));
         this.reader = new FieldReader(fields, new FieldSink(), work, true);
+        query.outputs().columns().stream()
+                .filter(column -> column.role() == QueryOutputs.Role.SUM)
+                .forEach(column -> reader.watchCurrenciesOf(column.field()));
         this.gapCollector = new FieldGapCollector(fields);
         this.aggregator = newTotals(query);
     }
@@ -145,6 +148,13 @@ public final class QueryMatcher {
                 seen = FieldState.LEFT_OUT;
             }
             gapCollector.observe(field, seen, reader);
+        }
+
+        @Override
+        public void currency(String field, String text) {
+            if (aggregator != null) {
+                aggregator.takeCurrency(field, text);
+            }
         }
 
         @Override

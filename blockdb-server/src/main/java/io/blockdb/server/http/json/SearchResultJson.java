@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Writes what a search tells beside its entries. Numbers have all their digits. */
@@ -37,6 +38,11 @@ public final class SearchResultJson {
             json.writeStartObject();
             json.writeNumberField("count", group.count());
             values(json, "values", group.values());
+            if (!group.mixedCurrencies().isEmpty()) {
+                json.writeObjectFieldStart("mixed_currencies");
+                Json.fields(json, new TreeMap<>(group.mixedCurrencies()));
+                json.writeEndObject();
+            }
             json.writeEndObject();
         }
         json.writeEndArray();

@@ -138,6 +138,18 @@ final class FindTest {
     }
 
     @Test
+    void aSumOfSeveralCurrenciesWarns() {
+        cli.run("put", "--table", "paid", "1", "{\"n\":1,\"Währung\":\"EUR\"}");
+        cli.run("put", "--table", "paid", "2", "{\"n\":2,\"Währung\":\"USD\"}");
+        assertEquals(
+                "Warning: a sum mixes currencies, because Währung has values such as EUR, USD; add that field to --group-by\n",
+                cli.run("find", "paid", "--sum", "n").err());
+        assertEquals(
+                "",
+                cli.run("find", "paid", "--sum", "n", "--group-by", "Währung").err());
+    }
+
+    @Test
     void refusesWhatItCannotRead() {
         cli.run(arguments("--where", "customer"))
                 .failed(
@@ -147,7 +159,7 @@ final class FindTest {
                 .failed(
                         2,
                         "Error: the search stopped at its limit of 5 entries of table invoices: search for less, or"
-                                + " raise the limit");
+                                + " raise the limit (--scan-limit)");
         cli.run(arguments("--count", "--order", "total"))
                 .failed(2, "Error: --count counts every entry: it takes no --limit, --order or --keys-only");
         assertTrue(cli.run("find", "invoice").err().contains("did you mean 'invoices'?"));

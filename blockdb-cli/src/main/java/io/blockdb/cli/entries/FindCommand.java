@@ -2,6 +2,7 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.EmbeddedDatabase;
 import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
@@ -111,7 +112,7 @@ public final class FindCommand extends BaseCommand {
     @Option(
             names = "--scan-limit",
             paramLabel = "N",
-            description = "Give up after reading N entries; default: 1000000.")
+            description = "Give up after reading N entries; default: no limit on a directory, and 1000000 on a server.")
     private @Nullable Long scanLimit;
 
     @Override
@@ -155,12 +156,17 @@ public final class FindCommand extends BaseCommand {
             if (limit != null || keysOnly || !order.isEmpty()) {
                 throw new UsageException("--count counts every entry: it takes no --limit, --order or --keys-only");
             }
-            return database().reading(db -> count(db, query.counting(), format));
+            return database().reading(db -> count(db, limited(db, query).counting(), format));
         }
         long usual = session().streams().outIsTerminal() ? TERMINAL_LIMIT : 0;
         long wanted = limit == null ? usual : limit;
         long most = wanted == 0 ? Long.MAX_VALUE : wanted;
-        return database().reading(db -> print(db, query, format, most));
+        return database().reading(db -> print(db, limited(db, query), format, most));
+    }
+
+    /** The limit protects the other users of a server. A directory has none. */
+    private Query limited(Database db, Query query) {
+        return scanLimit == null && db instanceof EmbeddedDatabase ? query.scanMax(Long.MAX_VALUE) : query;
     }
 
     private int count(Database db, Query query, OutputFormat format) throws IOException {

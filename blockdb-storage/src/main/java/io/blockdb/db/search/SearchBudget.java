@@ -1,6 +1,7 @@
 package io.blockdb.db.search;
 
 import io.blockdb.db.Hits;
+import io.blockdb.db.Query;
 import io.blockdb.db.SearchLimitException;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.find.ParsedQuery;
@@ -53,7 +54,10 @@ final class SearchBudget {
             throw new SearchLimitException("the search stopped at its limit of " + examined + " entries of table "
                     + query.table() + ": "
                     + (fields.isEmpty()
-                            ? "search for less, or raise the limit"
+                            ? "search for less, or "
+                                    + (examined == Query.SCAN_MAX
+                                            ? "run 'blockdb-cli find' on the data directory, which has no limit"
+                                            : "raise the limit (--scan-limit)")
                             : "an index of "
                                     + fields.stream().map(SortField::toString).collect(Collectors.joining(", "))
                                     + " would help"));

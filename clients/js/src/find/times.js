@@ -7,6 +7,31 @@ const TIME =
   /^(\d{4}|\+\d{5,10}|-(?!0+-)\d{4,10})-(\d\d)-(\d\d)T(\d\d):(\d\d)(?::(\d\d)(?:\.(\d{0,9}))?)?(?:Z|([+-])(\d\d)(?::([0-5]\d)(?::([0-5]\d))?)?)$/i;
 const OFFSET_SECONDS_MAX = 18 * 3600;
 
+/** The names of zones that mean one offset. */
+const OFFSETS = new Map(
+  Object.entries({
+    Z: "UTC GMT WET",
+    "+01:00": "CET MET MEZ WEST WAT",
+    "+02:00": "CEST MEST MESZ EET CAT SAST",
+    "+03:00": "EEST EAT",
+    "+08:00": "AWST HKT SGT",
+    "+09:00": "JST",
+    "+09:30": "ACST",
+    "+10:00": "AEST",
+    "+10:30": "ACDT",
+    "+11:00": "AEDT",
+    "+12:00": "NZST",
+    "+13:00": "NZDT",
+    "-04:00": "EDT",
+    "-05:00": "EST",
+    "-06:00": "MDT",
+    "-07:00": "MST PDT",
+    "-08:00": "AKDT",
+    "-09:00": "AKST",
+    "-10:00": "HST",
+  }).flatMap(([offset, names]) => names.split(" ").map((name) => [name, offset])),
+);
+
 /** The calendar repeats after 400 years, so a `Date` can work out years that it cannot hold. */
 const MICROS_OF_400_YEARS = 146_097n * MICROS_OF_DAY;
 
@@ -51,7 +76,10 @@ export function parseFieldTime(text) {
   if (isDate(text)) {
     return parseTime(`${text}T00:00Z`);
   }
-  const time = text.replaceAll(" ", "T");
+  const blank = text.lastIndexOf(" ");
+  const name = blank > DATE_LENGTH ? text.slice(blank + 1) : "";
+  const zone = OFFSETS.get(name) ?? name;
+  const time = (/^(Z$|[+-])/.test(zone) ? text.slice(0, blank) + zone : text).replaceAll(" ", "T");
   const hasZone = /z$/i.test(time) || Math.max(time.lastIndexOf("+"), time.lastIndexOf("-")) > DATE_LENGTH;
   return parseTime(hasZone ? time : `${time}Z`);
 }

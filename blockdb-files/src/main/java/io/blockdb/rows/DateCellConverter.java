@@ -1,5 +1,6 @@
 package io.blockdb.rows;
 
+import io.blockdb.base.ZoneNames;
 import io.blockdb.text.UsageException;
 import java.time.DateTimeException;
 import java.time.LocalDate;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class DateCellConverter {
     private static final String TIME = "(?:(?:T|,? +)(?<hour>\\d{1,2}):(?<minute>\\d\\d)"
             + "(?::(?<second>\\d\\d)(?:[.,](?<fraction>\\d{1,9}))?)?"
-            + " ?(?<half>[AaPp][Mm])? ?(?<zone>Z|UTC|GMT|[-+]\\d\\d(?::?\\d\\d)?)?)?";
+            + " ?(?<half>[AaPp][Mm])? ?(?<zone>Z|[A-Z]{3,5}|[-+]\\d\\d(?::?\\d\\d)?)?)?";
 
     private static final Pattern YEAR_FIRST =
             Pattern.compile("(?<year>\\d{4})(?<gap>[-/.])(?<month>\\d{1,2})\\k<gap>(?<day>\\d{1,2})" + TIME);
@@ -205,11 +206,16 @@ final class DateCellConverter {
         String zone = parts.group("zone");
         return DateTimeFormatter.ISO_LOCAL_TIME.format(time)
                 + (fraction == null ? "" : "." + fraction)
-                + (zone == null
-                        ? ""
-                        : Character.isLetter(zone.charAt(0))
-                                ? "Z"
-                                : ZoneOffset.of(zone).getId());
+                + (zone == null ? "" : offset(zone));
+    }
+
+    private static String offset(String zone) {
+        String offset = ZoneNames.toOffset(zone);
+        if (offset.length() > 1 && Character.isLetter(offset.charAt(0))) {
+            throw new UsageException("the time zone " + zone
+                    + " is unknown or has several meanings: replace it by its offset, such as -06:00");
+        }
+        return ZoneOffset.of(offset).getId();
     }
 
     /** 0 if the part is missing. */

@@ -31,6 +31,13 @@ final class DateCellConverterTest {
     }
 
     @Test
+    void zoneNames() {
+        reads(null, "2026-03-04T09:30:00.123+01:00", "2026-03-04 09:30:00.123 CET");
+        reads(null, "2026-07-04T21:30:00-04:00", "Jul 4, 2026 9:30 PM EDT");
+        refuses(UsageException.class, null, "2026-03-04 09:30 CST", "2026-03-04 09:30 IST", "2026-03-04 09:30 AMT");
+    }
+
+    @Test
     void formats() {
         reads("dd.MM.yyyy", "2026-04-03", "03.04.2026", "3.4.2026", "2026-04-03");
         reads("DD.mm.YYYY", "2026-04-03", "03.04.2026");

@@ -12,6 +12,7 @@ import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,6 +57,32 @@ class SearchAnswersTest {
                 .map(group -> group.count() + " " + group.values().values())
                 .toList()
                 .toString();
+    }
+
+    @Test
+    void aSumNamesItsCurrencies() throws IOException {
+        put(
+                "{'Currency':'EUR','Valuta':'01.03.2026','a':{'n':1,'ccy':'usd'},'fee':{'ccy':'CHF'}}",
+                "{'a':{'n':2,'ccy':'USD'},'Currency':'GBP','Valuta':'02.03.2026','fee':{'ccy':'JPY'}}",
+                "{'Currency':'SEK'}");
+        assertEquals(
+                Map.of("Currency", List.of("EUR", "GBP")),
+                search(ALL.sum("a.n")).groups().get(0).mixedCurrencies());
+        for (Query clean :
+                List.of(ALL.sum("a.n").groupBy("Currency"), ALL.sum("a.n").where("a.n = 1"), ALL.max("a.n"))) {
+            assertEquals(Map.of(), search(clean).groups().get(0).mixedCurrencies());
+        }
+    }
+
+    @Test
+    void aZoneIsReadByItsNameIfThatHasOneMeaning() throws IOException {
+        put(
+                "{'t':'2026-03-04 09:30:00.000 CET'}",
+                "{'t':'2026-03-04 11:30:00 +03'}",
+                "{'t':'2026-03-04 02:30:00 CST'}");
+        Hits found = search(ALL.where("t:time = 2026-03-04T08:30:00Z"));
+        assertEquals(2, found.count());
+        assertEquals("k3", found.gaps().get(0).key());
     }
 
     @Test
@@ -171,13 +198,13 @@ class SearchAnswersTest {
         for (boolean old : List.of(false, true)) {
             db.close();
             if (old) {
-                files.delete(directory.resolve("VERSION-2"));
+                files.delete(directory.resolve("VERSION-3"));
             }
             open();
 
             assertEquals(1, search(ALL.where("d:time = 2026-03-31")).count());
             assertEquals(!old, files.list(directory).stream().anyMatch(name -> name.endsWith(".sst")));
-            assertTrue(files.exists(directory.resolve("VERSION-2")));
+            assertTrue(files.exists(directory.resolve("VERSION-3")));
         }
     }
 }

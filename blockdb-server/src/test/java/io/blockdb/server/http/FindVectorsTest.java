@@ -35,6 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@link Query} and the JavaScript client's {@code search}, with which the console adds up, give the same results. */
 class FindVectorsTest {
     private static final Path VECTORS = Path.of("../blockdb-proof/src/test/resources/vectors/find-v1.json");
+    private static final String ZONES =
+            "UTC|GMT|WET|CET|MET|MEZ|WEST|WAT|CEST|MEST|MESZ|EET|CAT|SAST|EEST|EAT|AWST|HKT|SGT|JST"
+                    + "|ACST|AEST|ACDT|AEDT|NZST|NZDT|EDT|EST|MDT|MST|PDT|AKDT|AKST|HST|CST|cet|+03|Z|";
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final TableName TABLE = TableName.of("t");
 
@@ -128,7 +131,11 @@ class FindVectorsTest {
         ArrayNode rows = result.putArray(query.isGrouped() ? "groups" : "keys");
         found.hits().forEach(hit -> rows.add(new String(hit.key(), UTF_8)));
         for (Hits.Group group : found.groups()) {
-            ObjectNode values = rows.addObject().put("count", group.count()).putObject("values");
+            ObjectNode row = rows.addObject().put("count", group.count());
+            if (!group.mixedCurrencies().isEmpty()) {
+                row.putPOJO("mixedCurrencies", group.mixedCurrencies());
+            }
+            ObjectNode values = row.putObject("values");
             group.values()
                     .forEach((name, value) ->
                             values.putPOJO(name, value instanceof BigDecimal number ? number.toPlainString() : value));
@@ -174,7 +181,7 @@ class FindVectorsTest {
                         + mostly("00:00|23:59|10:30", "24:00|10|10:60|1:30")
                         + mostly("|:00|:59.5|:00.000001|:01.123456789", ":60|:00.|:00,5|.5|:00.1234567891")
                         + mostly(
-                                "Z||+00|+01|-01:00|+05:30",
+                                "Z||+00|+01|-01:00|+05:30| " + any(ZONES),
                                 "z|+0100|+1|+18:00|+18:01|-00:00|+01:00:30|+01:| UTC|+01:60");
     }
 
@@ -195,7 +202,12 @@ class FindVectorsTest {
     }
 
     private String object(int depth) {
-        return "{" + several(4, ",", () -> '"' + any("a|b|c d|\\u0061") + "\": " + value(depth)) + "}";
+        String currency = "\"%s\": %s,"
+                .formatted(
+                        any("currency|WÄHRUNG|fee Ccy|current|concurrency|payCurrency|Valuta"),
+                        any("\"EUR\"|\"eur \"|\"$\"|\"A\"|\"B\"|\"C\"|\"D\"|\"\"|\"1.3.\"|[\"X\"]|7"));
+        return "{" + (random.nextBoolean() ? currency : "")
+                + several(4, ",", () -> '"' + any("a|b|c d|\\u0061") + "\": " + value(depth)) + "}";
     }
 
     private String path() {

@@ -1,6 +1,7 @@
 package io.blockdb.db.find;
 
 import io.blockdb.base.TimeText;
+import io.blockdb.base.ZoneNames;
 
 /** The times of fields and conditions. A date is its beginning, and a time without a zone is in UTC. */
 final class FieldTimeParser {
@@ -20,7 +21,10 @@ final class FieldTimeParser {
         if (isDate(text)) {
             return TimeText.parse(text + "T00:00Z");
         }
-        String time = text.replace(' ', 'T');
+        int blank = text.lastIndexOf(' ');
+        String zone = blank > DATE_LENGTH ? ZoneNames.toOffset(text.substring(blank + 1)) : "";
+        boolean apart = zone.equals("Z") || zone.startsWith("+") || zone.startsWith("-");
+        String time = (apart ? text.substring(0, blank) + zone : text).replace(' ', 'T');
         boolean hasZone = time.endsWith("Z")
                 || time.endsWith("z")
                 || Math.max(time.lastIndexOf('+'), time.lastIndexOf('-')) > DATE_LENGTH;

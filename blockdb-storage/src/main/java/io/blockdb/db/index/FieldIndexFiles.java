@@ -41,10 +41,10 @@ final class FieldIndexFiles {
     private static final String SALTED = "SALTED";
 
     /**
-     * An empty file beside the manifest. It says that an index of times has the keys of version 2. A writer that knows
-     * only version 1 deletes it before it adds anything, as it does every file that the manifest does not name.
+     * An empty file beside the manifest. It says that an index of times has the keys of version 3. A writer that knows
+     * only an older version deletes it before it adds anything, as it does every file that the manifest does not name.
      */
-    private static final String VERSION_2 = "VERSION-2";
+    private static final String VERSION_3 = "VERSION-3";
 
     private static final byte[] ZEROS = new byte[64 << 10];
 
@@ -53,7 +53,7 @@ final class FieldIndexFiles {
     private final Path directory;
     private volatile boolean salted;
 
-    /** Whether the stored keys may lack dates and times without a zone. */
+    /** Whether the stored keys may lack some forms of times. */
     private final boolean outdated;
 
     FieldIndexFiles(FileSystem fileSystem, Path root) throws IOException {
@@ -65,7 +65,7 @@ final class FieldIndexFiles {
         this.root = root;
         this.directory = Objects.requireNonNull(SstableFormat.path(root, 1).getParent());
         this.salted = fileSystem.exists(root.resolve(SALTED));
-        this.outdated = hasTimes && !fileSystem.exists(directory.resolve(VERSION_2));
+        this.outdated = hasTimes && !fileSystem.exists(directory.resolve(VERSION_3));
     }
 
     /** The index as its manifest describes it; empty if that is missing or damaged. */
@@ -110,7 +110,7 @@ final class FieldIndexFiles {
         }
         Set<String> known = new HashSet<>();
         known.add(Manifest.FILE_NAME);
-        known.add(VERSION_2);
+        known.add(VERSION_3);
         version.files().forEach(file -> known.add(SstableFormat.fileName(file.fileNumber())));
         for (String name : fileSystem.list(directory)) {
             if (!known.contains(name)) {
@@ -118,7 +118,7 @@ final class FieldIndexFiles {
             }
         }
         if (outdated) {
-            fileSystem.create(directory.resolve(VERSION_2)).close();
+            fileSystem.create(directory.resolve(VERSION_3)).close();
             fileSystem.syncDirectory(directory);
         }
         return version;

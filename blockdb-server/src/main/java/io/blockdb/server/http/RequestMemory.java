@@ -4,9 +4,11 @@ import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.net.RequestLimits;
 import io.blockdb.service.MemoryBudget;
 import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,9 @@ public final class RequestMemory {
 
     /** A value is in memory as stored, and as text. */
     private static final int VALUE_COPIES = 2;
+
+    private static final Pattern POSTED_READ =
+            Pattern.compile("/api/v1/tx/[^/]+/(get|scan)|/api/v1/ledger/written|/verify");
 
     private static final String ATTRIBUTE = "io.blockdb.memory";
 
@@ -127,10 +132,12 @@ public final class RequestMemory {
         }
     }
 
-    /** Counts the part of a response that was not counted while it was written. */
+    /** Counts the part of a response that was not counted while it was written. The answer to a write is never refused. */
     static void countWhole(Context ctx, int length) {
         RequestMemory memory = ctx.attribute(ATTRIBUTE);
         if (memory != null && memory.responseLength < length) {
+            memory.written |= !ctx.method().equals(HandlerType.GET)
+                    && !POSTED_READ.matcher(ctx.path()).matches();
             memory.countResponse(length - memory.responseLength);
         }
     }

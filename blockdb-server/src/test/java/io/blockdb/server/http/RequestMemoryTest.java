@@ -12,7 +12,9 @@ import io.blockdb.service.StoreException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +60,21 @@ class RequestMemoryTest {
                     200, http.post(transaction + "/get", "{\"key\":\"long\"}").status());
             assertEquals(200, http.post(transaction + "/rollback", "").status());
             ShardedServers.await("all memory is given back", () -> server.memory.taken() == 0);
+        }
+    }
+
+    @Test
+    void theLongAnswerToAWriteIsNotRefused(@TempDir Path directory) throws Exception {
+        try (TrialServer server = new TrialServer(directory);
+                MemoryBudget.Account others = server.memory.forRequest()) {
+            others.take(server.memory.max(), "others");
+            List<Map<String, String>> puts = IntStream.range(0, 300)
+                    .mapToObj(i -> Map.of("type", "put", "key", "k" + i, "value", ""))
+                    .toList();
+            RunningServer.Answer answer =
+                    RunningServer.at(server.port()).post("/api/v1/batch", JsonTree.text(Map.of("operations", puts)));
+            assertEquals(201, answer.status(), answer::toString);
+            assertTrue(answer.body().length() > HttpResponseSender.AT_ONCE, answer::toString);
         }
     }
 

@@ -59,7 +59,7 @@ public final class JsonInput implements Closeable {
         this.buffer = new byte[READ_SIZE];
     }
 
-    /** Reads {@code text[from, to)} in place, with objects of any length. Offsets are indexes of the array. */
+    /** Reads the valid JSON {@code text[from, to)} in place, with objects of any length. Offsets are indexes of the array. */
     public JsonInput(byte[] text, int from, int to) {
         this.in = InputStream.nullInputStream();
         this.lineMax = Integer.MAX_VALUE;
@@ -67,6 +67,7 @@ public final class JsonInput implements Closeable {
         this.begin = from;
         this.end = to;
         this.ended = true;
+        this.spread = true;
     }
 
     /** Reads the next object; false at the end of the input. */

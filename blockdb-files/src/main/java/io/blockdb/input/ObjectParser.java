@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import java.io.IOException;
+import java.io.Reader;
 import java.util.regex.Pattern;
 
 /** Parses lines with one JSON object each. Duplicate fields are refused. It keeps nothing of a line. */
@@ -55,6 +56,10 @@ public final class ObjectParser {
         } catch (JsonProcessingException e) {
             throw new InputException(problem(e));
         }
+    }
+
+    JsonParser parser(Reader text) throws IOException {
+        return json.createParser(text);
     }
 
     /** The message for text that is not valid JSON. */

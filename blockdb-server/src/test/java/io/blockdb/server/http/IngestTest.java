@@ -177,6 +177,40 @@ class IngestTest {
     }
 
     @Test
+    void eventsAreTakenOutOfTheirEnvelopes() throws IOException {
+        String envelope =
+                "{\"kind\":\"[\\\"\",\"x\":{\"items\":[1]},\"data\":{\"items\":[" + A + ",\n" + B + "]},\"z\":[{}]}\n";
+        assertRefused(400, "add array=data.items to", () -> send(envelope));
+        assertRefused(413, "add array=logs to", () -> send("{\"logs\":[" + (A + ",").repeat(99) + A + "]}"));
+        assertRefused(400, "with the array 'items'", () -> as(admin, "key=id&array=items", envelope));
+        String query = "key=id&array=data.items";
+        assertRefused(
+                400,
+                "line 3 (event 4): field 'id'",
+                () -> as(admin, query, envelope + "{\"data\":{\"items\":[null,{}]}}"));
+        assertCounts(
+                "written 2, existing 2, refused 1",
+                as(admin, query + "&refused=" + table + "r", envelope + A + envelope));
+        assertEquals(Map.of("a", A, "b", B), stored(table));
+        assertEquals(List.of(A), List.copyOf(stored(table + "r").values()));
+    }
+
+    @Test
+    void noAnswerSaysLaterAfterAWrite() throws Exception {
+        String bad = "x".repeat(1000);
+        assertCounts("refused 1", keeping(bad));
+        ShardedServers.await("earlier requests have ended", () -> server.memory.taken() == 0);
+        try (MemoryBudget.Account others = server.memory.forRequest()) {
+            others.take(server.memory.max(), "other requests");
+            assertRefused(429, "later", () -> keeping(bad + "\nworse"));
+            Answer partly = keeping(A + "\n" + bad + "\nworse");
+            assertEquals(504, partly.status(), partly::toString);
+            assertTrue(partly.body().contains("have written 1 event"), partly::toString);
+        }
+        assertCounts("existing 1, refused 2", keeping(A + "\n" + bad + "\nworse"));
+    }
+
+    @Test
     void everyFormOfABodyHasTheSameEvents() throws IOException {
         assertCounts("written 2", send(A + "\n" + B));
         assertEquals(Map.of("a", A, "b", B), stored(table));

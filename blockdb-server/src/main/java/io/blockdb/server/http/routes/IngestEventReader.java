@@ -10,6 +10,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Operation;
+import io.blockdb.input.EnvelopeInput;
 import io.blockdb.input.InputException;
 import io.blockdb.input.JsonInput;
 import io.blockdb.input.KeyFields;
@@ -24,11 +25,13 @@ import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.net.InputSanitizer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the events of one body. Valid JSON is split as an import splits it. Other text is read line by line, so that a
@@ -64,6 +67,7 @@ final class IngestEventReader {
     private final byte[] body;
     private final TableName table;
     private final KeyFields keys;
+    private final @Nullable String array;
     private final ServerConfig config;
     private final RequestMemory memory;
     private final RejectedEvents refusals;
@@ -72,16 +76,19 @@ final class IngestEventReader {
     private int tombstones;
     private long bytes;
 
+    /** @param array the field of each object that has the events; null if the objects are the events */
     IngestEventReader(
             byte[] body,
             TableName table,
             KeyTemplate key,
+            @Nullable String array,
             ServerConfig config,
             RequestMemory memory,
             RejectedEvents refusals) {
         this.body = body;
         this.table = table;
         this.keys = new KeyFields(ObjectParser.BOUNDED, key, null);
+        this.array = array;
         this.config = config;
         this.memory = memory;
         this.refusals = refusals;
@@ -94,7 +101,9 @@ final class IngestEventReader {
             readValid(from, body.length, 1);
         } catch (JsonProcessingException e) {
             if (DOCUMENT.matcher(new String(body, from, Math.min(HEAD_LENGTH, body.length - from), ISO_8859_1))
-                    .lookingAt()) {
+                            .lookingAt()
+                    && !hasEventLine(from)) {
+                count++;
                 int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();
                 refuse(new IngestEvent.BodyPosition(line, line), from, body.length, invalid(ObjectParser.problem(e)));
             } else {
@@ -102,6 +111,24 @@ final class IngestEventReader {
             }
         }
         return events;
+    }
+
+    /** Whether a later line is an object that does not continue the text before it. Then the body has JSON lines. */
+    private boolean hasEventLine(int from) {
+        int last = ',';
+        boolean begun = false;
+        for (int i = from; i < body.length && !(begun && last == '}' && body[i] == '\n'); i++) {
+            if (i > from && body[i - 1] == '\n') {
+                begun = body[i] == '{' && ",[:".indexOf(last) < 0;
+            }
+            last = Character.isWhitespace(body[i]) ? last : body[i];
+        }
+        return begun && last == '}';
+    }
+
+    /** How many events the body has, good or bad. */
+    int count() {
+        return count;
     }
 
     /** How many events were null. */
@@ -157,13 +184,43 @@ final class IngestEventReader {
         }
         try (JsonInput objects = new JsonInput(body, from, to)) {
             while (objects.next()) {
-                readEvent(objects, next(firstLine - 1 + (int) objects.line()));
+                int line = firstLine - 1 + (int) objects.line();
+                if (array == null) {
+                    readEvent(objects, 0, next(line));
+                } else {
+                    readEnvelope(array, (int) objects.start(), objects.length(), line);
+                }
             }
         }
     }
 
-    private void readEvent(JsonInput objects, IngestEvent.BodyPosition place) throws IOException {
-        int from = (int) objects.start();
+    private void readEnvelope(String field, int from, int length, int line) throws IOException {
+        byte[] inside = new byte[length];
+        try (InputStream envelope = new EnvelopeInput(new ByteArrayInputStream(body, from, length), field)) {
+            envelope.readNBytes(inside, 0, length);
+        } catch (EnvelopeInput.MissingArrayException e) {
+            refuse(next(line), from, from + length, invalid(e.reason() + hint(from, from + length)));
+            return;
+        }
+        try (JsonInput objects = new JsonInput(inside, 0, length)) {
+            while (objects.next()) {
+                readEvent(objects, from, next(line - 1 + (int) objects.line()));
+            }
+        }
+    }
+
+    /** Suggests the parameter for an object that may be an envelope. */
+    private String hint(int from, int to) throws IOException {
+        String field = EnvelopeInput.likelyArray(
+                new InputStreamReader(new ByteArrayInputStream(body, from, to - from), UTF_8));
+        return field == null
+                ? ""
+                : InputSanitizer.message("; if the events are in '" + field + "', add array=" + field + " to the URL");
+    }
+
+    /** @param offset where the input begins in the body */
+    private void readEvent(JsonInput objects, int offset, IngestEvent.BodyPosition place) throws IOException {
+        int from = offset + (int) objects.start();
         int to = beforeBlanks(from, from + objects.length());
         IngestEvent event;
         try {
@@ -182,11 +239,13 @@ final class IngestEventReader {
                             text.getBytes(UTF_8),
                             0));
             checkSize("the event with its key", event.size(), config.get(LimitSettings.BATCH_SIZE), "batch_size");
-        } catch (InputException e) {
-            refuse(place, from, to, invalid(String.valueOf(e.getMessage())));
-            return;
-        } catch (HttpProblem problem) {
-            refuse(place, from, to, problem);
+        } catch (InputException | HttpProblem e) {
+            HttpProblem problem = e instanceof HttpProblem known ? known : invalid(String.valueOf(e.getMessage()));
+            refuse(
+                    place,
+                    from,
+                    to,
+                    array == null ? new HttpProblem(problem.kind(), problem.text() + hint(from, to)) : problem);
             return;
         }
         take(event.size());

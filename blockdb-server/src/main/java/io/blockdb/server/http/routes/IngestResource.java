@@ -2,6 +2,7 @@ package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Operation;
+import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
@@ -26,6 +27,7 @@ import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Task;
+import io.blockdb.text.CountFormat;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -76,11 +78,13 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
                 IngestBody.text(ctx, config.get(LimitSettings.BODY_SIZE)),
                 table,
                 key,
+                ctx.queryParam("array"),
                 config,
                 RequestMemory.of(ctx),
                 refusals);
         List<IngestEvent> events = reader.read();
         int tombstones = reader.tombstones();
+        int received = reader.count();
         if (aside == null) {
             IngestWriter.checkKeys(events, refusals);
         }
@@ -103,7 +107,12 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
                         : done)
                 .handle((nothing, failure) -> {
                     if (failure != null) {
-                        throw new CompletionException(forShipper(Task.cause(failure)));
+                        throw new CompletionException(forShipper(Task.cause(failure), good.written() + bad.written()));
+                    }
+                    int outcomes = good.accepted() + tombstones + refusals.count();
+                    if (outcomes != received) {
+                        throw new IllegalStateException(
+                                "the counts do not add up: " + received + " events have " + outcomes + " outcomes");
                     }
                     HttpReplies.success(ctx, json -> {
                         json.writeStringField("table", table.toString());
@@ -199,8 +208,20 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
         return known != null;
     }
 
-    private Throwable forShipper(Throwable failure) {
+    /** @param written how many events were written before the failure */
+    private Throwable forShipper(Throwable failure, int written) {
         ErrorCode code = ErrorCode.of(failure);
+        if (written > 0 && !(failure instanceof TimeoutException)) {
+            HttpProblem cause = ProblemMapper.of(failure, "for an ingest");
+            String text = cause.text() + "; earlier batches of this request have written "
+                    + CountFormat.format(written, "event");
+            if (code.retrySafe() || code == ErrorCode.DISK_FULL) {
+                return new OutcomeUnknownException(text, failure); // These codes promise that nothing was written.
+            }
+            HttpProblem problem = new HttpProblem(cause.kind(), text);
+            cause.more().forEach(problem::with);
+            return problem;
+        }
         if (code == ErrorCode.LOCKED || code == ErrorCode.DEADLOCK) {
             return new HttpProblem(HttpProblem.Kind.NOT_READY, "a transaction has locked a key: repeat the request")
                     .retryAfter(1);

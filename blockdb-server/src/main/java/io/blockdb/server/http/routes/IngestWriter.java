@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +47,7 @@ final class IngestWriter {
     private final MemoryBudget.Account memory;
     private final Deadline deadline;
     private final RejectedEvents refusals;
-    private int written;
+    private final AtomicInteger written = new AtomicInteger();
     private int existing;
     private int erased;
 
@@ -83,9 +84,18 @@ final class IngestWriter {
         return write(events, false);
     }
 
+    int written() {
+        return written.get();
+    }
+
+    /** How many events were written, or were there before. */
+    int accepted() {
+        return written() + existing + erased;
+    }
+
     /** Writes what became of the events that were not refused. */
     void write(JsonGenerator json) throws IOException {
-        json.writeNumberField("written", written);
+        json.writeNumberField("written", written());
         json.writeNumberField("existing", existing);
         json.writeNumberField("erased", erased);
     }
@@ -125,7 +135,7 @@ final class IngestWriter {
     private CompletableFuture<@Nullable Void> written(
             WriteResult done, List<IngestEvent> events, List<IngestEvent> later) {
         if (!done.commit().existing()) {
-            written += events.size() - later.size();
+            written.addAndGet(events.size() - later.size());
             return write(later, true);
         }
         existing += events.size() - later.size();

@@ -75,6 +75,10 @@ final class RejectedEvents {
         }
     }
 
+    int count() {
+        return count;
+    }
+
     /** The entries that keep the bad events. */
     List<IngestEvent> entries() {
         return entries;

@@ -9,15 +9,37 @@ class ArchitectureTest extends ModuleRules {
     private static final List<String> JSON = List.of("com.fasterxml.jackson.core..");
 
     private static final Map<String, List<String>> MAY_USE = Map.of(
-            "input", List.of(),
-            "text", List.of("base", "input", "db", "service"),
-            "settings", List.of("io", "proof", "signers", "db"),
-            "rows", List.of("base", "input", "text", "db"),
-            "imports", List.of("base", "text", "rows", "db", "service"),
-            "anchors", List.of("base", "io", "proof", "bucket"),
-            "evidence", List.of("base", "proof", "anchors", "db", "service"));
+            "input",
+            List.of(),
+            "text",
+            List.of("base", "input", "db", "service"),
+            "settings",
+            List.of("io", "proof", "signers", "db"),
+            "xlsx",
+            List.of("text", "service"),
+            "rows",
+            List.of("base", "input", "text", "xlsx", "db"),
+            "imports",
+            List.of("base", "text", "rows", "db", "service"),
+            "anchors",
+            List.of("base", "io", "proof", "bucket"),
+            "evidence",
+            List.of("base", "proof", "anchors", "db", "service"));
 
     ArchitectureTest() {
-        super(MAY_USE, Map.of("input", JSON, "rows", JSON, "imports", JSON, "evidence", JSON), List.of());
+        super(
+                MAY_USE,
+                Map.of(
+                        "input",
+                        JSON,
+                        "rows",
+                        JSON,
+                        "imports",
+                        JSON,
+                        "evidence",
+                        JSON,
+                        "xlsx",
+                        List.of("org.apache.commons..", "javax.xml.stream..")),
+                List.of());
     }
 }

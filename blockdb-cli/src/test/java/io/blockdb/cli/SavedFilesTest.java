@@ -380,7 +380,7 @@ final class SavedFilesTest {
     void oneObjectThatContainsTheRows() throws IOException {
         String message =
                 "expected JSON objects with the field 'id', found one object with the fields 'data' (an array),"
-                        + " 'total'; jq -c '.data[]' FILE writes the rows in 'data'";
+                        + " 'total'; if the rows are in 'data', add --array data";
         refuses(message, "answer.json", "{\"data\":[{\"id\":1}],\"total\":1}", "--key", "id");
         refuses(message, "answer.json", "{\n \"data\": [\n {\"id\": 1}\n ],\n \"total\": 1\n}\n", "--key", "id");
     }
@@ -407,10 +407,10 @@ final class SavedFilesTest {
     void refusalNamesTheKindOfFile() throws IOException {
         ByteArrayOutputStream book = new ByteArrayOutputStream();
         try (ZipOutputStream zip = new ZipOutputStream(book)) {
-            zip.putNextEntry(new ZipEntry("xl/workbook.xml"));
+            zip.putNextEntry(new ZipEntry("mimetype"));
         }
         refuses(
-                "this is a spreadsheet (.xlsx or .ods): open it and save it as CSV, then import that",
+                "this is an office file such as .ods or .xlsb: open it and save it as .xlsx or CSV, then import that",
                 "book.csv",
                 book.toByteArray(),
                 "--key",

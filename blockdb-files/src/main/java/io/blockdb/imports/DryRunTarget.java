@@ -55,7 +55,7 @@ public final class DryRunTarget implements ImportTarget {
 
     private final @Nullable ImportDatabase db;
     private final ImportedRange written;
-    private final DryRunKeys keys;
+    private final KeyHashTable keys;
     private final Map<TableName, TableInfo> tables = new HashMap<>();
     private final DryRunUniqueIndexes claims;
     /** The tables whose stored values are in {@link #claims}. */
@@ -64,6 +64,7 @@ public final class DryRunTarget implements ImportTarget {
     private final Set<TableName> unreadable = new HashSet<>();
     private final Set<String> gaps = new LinkedHashSet<>();
     private boolean full;
+    private long replacing;
 
     /**
      * @param db null if there is no database yet
@@ -73,7 +74,7 @@ public final class DryRunTarget implements ImportTarget {
     public DryRunTarget(@Nullable ImportDatabase db, ImportedRange written, long memory) throws IOException {
         this.db = db;
         this.written = written;
-        this.keys = new DryRunKeys(memory);
+        this.keys = new KeyHashTable(memory);
         List<IndexInfo> indexes = List.of();
         if (db != null) {
             try {
@@ -87,6 +88,11 @@ public final class DryRunTarget implements ImportTarget {
             }
         }
         this.claims = new DryRunUniqueIndexes(indexes, keys);
+    }
+
+    /** How many keys that the database already has would get a new revision. */
+    public long replacing() {
+        return replacing;
     }
 
     /** What could not be checked, and why. */
@@ -155,6 +161,10 @@ public final class DryRunTarget implements ImportTarget {
                     named.reason, numbers(operations, i -> named.equals(refusals.get(i))), named.message);
         }
         checkUnique(operations);
+        replacing += numbers(
+                        operations,
+                        i -> states[i] != ABSENT && keys.get(DuplicateLineDetector.hashOfKey(operations.get(i))) == 0)
+                .size();
         operations.forEach(this::remember);
         return List.of();
     }

@@ -38,9 +38,9 @@ final class DryRunUniqueIndexes {
     }
 
     private final List<UniqueIndex> indexes;
-    private final DryRunKeys memory;
+    private final KeyHashTable memory;
 
-    DryRunUniqueIndexes(List<IndexInfo> all, DryRunKeys memory) {
+    DryRunUniqueIndexes(List<IndexInfo> all, KeyHashTable memory) {
         this.indexes = all.stream()
                 .filter(IndexInfo::unique)
                 .map(index -> new UniqueIndex(index, Query.of(index.table()).order(index.fields())))

@@ -23,6 +23,9 @@ public final class ImportBatch {
     record RefusedLine(long line, String reason) {}
 
     private final List<OperationLine> operations = new ArrayList<>();
+    /** For each operation, the bytes and the lines of the input that end with it. */
+    private final List<long[]> ends = new ArrayList<>();
+
     private final List<RefusedLine> refused = new ArrayList<>();
     private final List<SkippedLine> skipped = new ArrayList<>(0);
     private final KeySet keys = new KeySet();
@@ -32,6 +35,7 @@ public final class ImportBatch {
     private long expired;
     private long bytes;
     private long lines;
+    private long lastLine;
     private long offset;
     private long linesEnded;
     private long bytesRead;
@@ -48,6 +52,7 @@ public final class ImportBatch {
         lines++;
         bytes += operation.size();
         operations.add(operation);
+        lastLine = operation.line();
         keys.add(operation);
         operation.addTo(writes);
     }
@@ -65,6 +70,7 @@ public final class ImportBatch {
     void refuse(long line, String reason) {
         lines++;
         refused.add(new RefusedLine(line, reason));
+        lastLine = line;
     }
 
     /** Counts a line that is left out because its entry has expired. */
@@ -94,6 +100,20 @@ public final class ImportBatch {
         offset = inputOffset;
         linesEnded = inputLinesEnded;
         bytesRead = fileBytesRead;
+        if (ends.size() < operations.size()) {
+            ends.add(new long[] {offset, linesEnded});
+        }
+    }
+
+    /** A batch of the operations {@code [from, to)}, which ends in the input where the last of them ends. */
+    ImportBatch part(int from, int to) {
+        ImportBatch part = new ImportBatch();
+        for (int i = from; i < to; i++) {
+            part.add(operations.get(i));
+            part.repeats(operations.get(i), earlier(operations.get(i)));
+            part.end(ends.get(i)[0], ends.get(i)[1], bytesRead);
+        }
+        return part;
     }
 
     public List<OperationLine> operations() {
@@ -109,6 +129,7 @@ public final class ImportBatch {
     void leaveOut(List<Integer> numbers) {
         for (int i = numbers.size() - 1; i >= 0; i--) {
             operations.remove((int) numbers.get(i));
+            ends.remove((int) numbers.get(i));
         }
         writes = new WriteBatch();
         for (OperationLine operation : operations) {
@@ -132,6 +153,11 @@ public final class ImportBatch {
     /** Number of lines or rows, without empty ones. */
     public long lines() {
         return lines;
+    }
+
+    /** Number of the last line that has an operation or was refused. */
+    long lastLine() {
+        return lastLine;
     }
 
     /** Bytes of the input up to the end of the batch. */

@@ -19,10 +19,16 @@ public final class ImportJson {
     public static void layout(JsonGenerator json, ImportLayout layout) throws IOException {
         json.writeStringField("format", layout.format().toString());
         json.writeStringField("encoding", layout.encoding().name());
+        String sheet = layout.sheet();
+        if (sheet != null) {
+            json.writeStringField("sheet", sheet);
+        }
         DialectDetector.Table table = layout.table();
         if (table != null) {
-            json.writeStringField(
-                    "separator", Character.toString(table.dialect().separator()));
+            if (sheet == null) {
+                json.writeStringField(
+                        "separator", Character.toString(table.dialect().separator()));
+            }
             json.writeNumberField("header_line", table.line());
             json.writeObjectFieldStart("columns");
             for (Map.Entry<String, ColumnType> column : layout.columns().entrySet()) {
@@ -64,10 +70,16 @@ public final class ImportJson {
         json.writeNumberField("existing", importer.existing());
         json.writeNumberField("failed", importer.failed());
         json.writeNumberField("expired", importer.expired());
+        if (importer.repeatedKeys().count() > 0) {
+            json.writeNumberField("repeated_keys", importer.repeatedKeys().count());
+        }
     }
 
-    /** Writes the field that names what a dry run could not check. */
-    public static void notChecked(JsonGenerator json, List<String> gaps) throws IOException {
+    /** Writes what only a dry run knows: how many stored records would be replaced, and what it could not check. */
+    public static void forecast(JsonGenerator json, long replacing, List<String> gaps) throws IOException {
+        if (replacing > 0) {
+            json.writeNumberField("replacing", replacing);
+        }
         json.writeFieldName("not_checked");
         json.writeArray(gaps.toArray(new String[0]), 0, gaps.size());
     }

@@ -9,7 +9,11 @@ import io.blockdb.rows.TableLine;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If a batch is refused, it is written again without the operations that the refusal names, until it is accepted. So
  * all valid operations of a batch are committed together. Their request id says how far the import has come, and keeps
- * a batch from being written twice.
+ * a batch from being written twice. A writer who may not read is not told which operation was refused, so
+ * its batch is written in parts.
  *
  * <p>If a write-once table already has the key and value of a line, another import wrote them, or an earlier line of
  * this import did. The second case is a failure: the line may be another event that only looks the same, such as a
@@ -78,6 +83,11 @@ public final class Importer {
     private final boolean skipUnchanged;
     private final Listener listener;
 
+    private final RepeatedKeyCounter repeatedKeys = new RepeatedKeyCounter();
+
+    /** The lines of the current batch that have failed. */
+    private final List<Long> failedInBatch = new ArrayList<>();
+
     private long lines;
     private long imported;
     private long existing;
@@ -133,6 +143,11 @@ public final class Importer {
         return failed;
     }
 
+    /** The lines that have the key of an earlier one. */
+    public RepeatedKeyCounter repeatedKeys() {
+        return repeatedKeys;
+    }
+
     /** Number of the last line that was handled. */
     public long linesEnded() {
         return linesEnded;
@@ -151,10 +166,12 @@ public final class Importer {
     /**
      * Writes a batch.
      *
-     * @throws StoppedException if the import is strict and a line cannot be written; then nothing of the batch was
-     *     written
+     * @throws StoppedException if the import is strict and a line cannot be written; then no later line was written
      */
     public void write(ImportBatch batch) throws IOException {
+        long before = outcomes();
+        failedInBatch.clear();
+        batch.operations().forEach(repeatedKeys::add);
         for (ImportBatch.RefusedLine refused : batch.refused()) {
             fail(refused.line(), refused.reason());
         }
@@ -168,13 +185,22 @@ public final class Importer {
             same.forEach(number -> alreadyThere(batch.operations().get(number)));
             batch.leaveOut(same);
         }
-        while (!batch.operations().isEmpty() && !commit(batch)) {
-            // commit() removed what was refused; try the rest.
+        if (!commit(batch)) {
+            commitInParts(batch);
         }
         lines += batch.lines();
         expired += batch.expired();
         linesEnded = Math.max(linesEnded, batch.linesEnded());
+        if (outcomes() - before != batch.lines()) {
+            throw new IllegalStateException(
+                    "the counts of the import do not add up: the batch that ends at line %d has %d lines and %d outcomes"
+                            .formatted(linesEnded, batch.lines(), outcomes() - before));
+        }
         listener.reached(batch);
+    }
+
+    private long outcomes() {
+        return imported + existing + expired + failed;
     }
 
     private void create(TableLine table) throws IOException {
@@ -189,32 +215,85 @@ public final class Importer {
         }
     }
 
+    /** Commits a batch without its refused operations. Returns false if a refusal does not say which these are. */
     private boolean commit(ImportBatch batch) throws IOException {
         List<OperationLine> operations = batch.operations();
-        if (journal != null) {
-            batch.writes().requestId(journal.requestId(batch, failed, firstFailed));
-        }
-        try {
-            List<Boolean> own = target.write(batch);
-            imported += own.isEmpty() ? operations.size() : 0;
-            for (int i = 0; i < own.size(); i++) {
-                countExisting(batch, operations.get(i), own.get(i));
+        while (!operations.isEmpty()) {
+            if (journal != null) {
+                long failedSoFar = failed
+                        - failedInBatch.stream()
+                                .filter(line -> line > batch.lastLine())
+                                .count();
+                batch.writes().requestId(journal.requestId(batch, failedSoFar, failedSoFar == 0 ? 0 : firstFailed));
             }
-            return true;
-        } catch (RefusedException e) {
-            batch.leaveOut(refused(batch, e));
-            return false;
+            try {
+                List<Boolean> own = target.write(batch);
+                imported += own.isEmpty() ? operations.size() : 0;
+                for (int i = 0; i < own.size(); i++) {
+                    countExisting(batch, operations.get(i), own.get(i));
+                }
+                if (!own.isEmpty()) {
+                    batch.leaveOut(numbers(0, own.size(), i -> true));
+                }
+                return true;
+            } catch (RefusedException e) {
+                if (operations.size() > 1 && isInexact(e, operations)) {
+                    return false;
+                }
+                batch.leaveOut(refused(batch, e));
+            }
         }
+        return true;
+    }
+
+    /** In a versioned table, a unique index may name a key's own revision because a refused row has claimed its value. */
+    private boolean isInexact(RefusedException e, List<OperationLine> operations) throws IOException {
+        return switch (e.reason()) {
+            case DUPLICATE_KEY, INVALID -> e.operations().isEmpty();
+            case DUPLICATE_VALUE ->
+                e.operations().isEmpty()
+                        || target.isVersioned(
+                                operations.get(e.operations().get(0)).table());
+            default -> false;
+        };
+    }
+
+    /**
+     * Finds the refused operations by trying parts, in their order. A part is halved after a refusal, and doubled after a
+     * commit. So a run of refused lines takes one request each, and a run of good ones takes only a few.
+     */
+    private void commitInParts(ImportBatch batch) throws IOException {
+        List<OperationLine> operations = batch.operations();
+        Set<OperationLine> accepted = new HashSet<>();
+        int from = 0;
+        int size = operations.size() / 2;
+        while (from < operations.size()) {
+            int to = Math.min(operations.size(), from + size);
+            ImportBatch part = batch.part(from, to);
+            long failedBefore = failed;
+            if (commit(part)) {
+                accepted.addAll(part.operations());
+                linesEnded = part.linesEnded();
+                size = failed > failedBefore ? 1 : 2 * (to - from);
+                from = to;
+            } else {
+                size = part.operations().size() / 2;
+                Set<OperationLine> open = new HashSet<>(part.operations());
+                batch.leaveOut(numbers(from, to, i -> !open.contains(operations.get(i))));
+            }
+        }
+        batch.leaveOut(numbers(0, from, i -> !accepted.contains(operations.get(i))));
+    }
+
+    private static List<Integer> numbers(int from, int to, IntPredicate wanted) {
+        return IntStream.range(from, to).filter(wanted).boxed().toList();
     }
 
     /** Counts the refused operations and returns their numbers. */
     private List<Integer> refused(ImportBatch batch, RefusedException e) throws IOException {
         List<OperationLine> operations = batch.operations();
-        List<Integer> named = new ArrayList<>(e.operations());
-        for (int i = 0; named.isEmpty() && i < operations.size(); i++) {
-            named.add(i);
-        }
-        named.sort(null);
+        Set<Integer> reasons = new HashSet<>(e.operations());
+        List<Integer> named = numbers(0, operations.size(), i -> reasons.isEmpty() || reasons.contains(i));
         if (e.reason() == Reason.PARTLY_STORED) {
             countExisting(batch, named.stream().map(operations::get).toList());
             return named;
@@ -268,6 +347,7 @@ public final class Importer {
             throw new StoppedException(line, reason);
         }
         failed++;
+        failedInBatch.add(line);
         firstFailed = firstFailed == 0 ? line : Math.min(firstFailed, line);
         listener.failed(line, reason);
     }

@@ -10,7 +10,9 @@ public enum DataFormat {
     /** Fields separated by commas, after a header. */
     CSV,
     /** Fields separated by tabs, after a header. */
-    TSV;
+    TSV,
+    /** An Excel workbook. An import recognizes it by its content, and no export writes it. */
+    XLSX;
 
     /**
      * The given format. Without one, the ending of the file decides: {@code .csv} or {@code .tsv}, also before

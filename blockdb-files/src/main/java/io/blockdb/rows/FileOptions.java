@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * What the user says about an imported file. Messages name the parts as the command line does.
  *
  * @param footerRows how many rows at the end are left out, or {@link #RECOGNIZED}
+ * @param array the field of each JSON object that has the rows
  */
 public record FileOptions(
         @Nullable DataFormat inputFormat,
@@ -30,7 +31,9 @@ public record FileOptions(
         boolean pad,
         boolean escapes,
         TypeOptions types,
-        @Nullable String footerRows) {
+        @Nullable String footerRows,
+        @Nullable String sheet,
+        @Nullable String array) {
     /** Leaves out what looks like a total or a footer. */
     public static final String RECOGNIZED = "auto";
 
@@ -61,6 +64,15 @@ public record FileOptions(
                 headerLine == null ? 0 : headerLine,
                 columns == null ? null : items("--columns", "names such as id,text,amount", columns),
                 pad);
+    }
+
+    /** The shape of a sheet's text. */
+    DialectDetector.Shape sheetShape() throws IOException {
+        if (separator != null || encoding != null || escapes) {
+            throw new UsageException("this is a workbook: leave out --separator, --encoding and --escapes");
+        }
+        DialectDetector.Shape given = shape(DataFormat.XLSX);
+        return new DialectDetector.Shape('\t', '\t', true, given.headerLine(), given.columns(), pad);
     }
 
     /** Parses the value of an option that is a row of CSV. */

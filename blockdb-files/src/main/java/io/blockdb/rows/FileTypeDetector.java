@@ -34,11 +34,11 @@ final class FileTypeDetector {
     }
 
     private static @Nullable String kind(String start) {
-        if (start.startsWith("PK\3\4") || start.startsWith("PK\5\6")) {
-            return zip(start);
+        if (start.startsWith("PK\5\6")) {
+            return "an empty zip archive";
         }
         if (start.startsWith("\u00d0\u00cf\u0011\u00e0")) {
-            return "a Microsoft Office file, such as .xls" + SAVE_AS_CSV;
+            return "a Microsoft Office file, such as .xls or a workbook with a password" + SAVE_AS_CSV;
         }
         if (start.startsWith("%PDF-")) {
             return "a PDF file: look for a CSV export where you got it";
@@ -75,15 +75,6 @@ final class FileTypeDetector {
             return "a web page (HTML), such as a login page or an error; if a browser shows a table, save that as CSV";
         }
         return text.startsWith("<?xml") || text.startsWith("<!--") ? "an XML file" + SAVE_AS_CSV : null;
-    }
-
-    private static String zip(String start) {
-        if (start.contains("opendocument.spreadsheet")
-                || start.contains("xl/")
-                || start.contains("[Content_Types].xml")) {
-            return "a spreadsheet (.xlsx or .ods)" + SAVE_AS_CSV;
-        }
-        return "a zip archive: unpack it, then import the files in it";
     }
 
     private static String packed(String by, String command) {

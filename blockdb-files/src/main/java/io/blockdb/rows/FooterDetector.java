@@ -22,6 +22,8 @@ final class FooterDetector {
         RECORD,
         /** Not a record, wherever it is. */
         TOTAL,
+        /** It has the shape of a total, but no word confirms that. */
+        SUM,
         /** Not a record, unless a record follows. */
         FOOTER
     }
@@ -151,7 +153,7 @@ final class FooterDetector {
     }
 
     /** Whether a cell names a total, and has no other words. */
-    private static boolean isLabel(String cell) {
+    static boolean isLabel(String cell) {
         boolean total = false;
         for (Matcher words = WORD.matcher(cell); words.find(); ) {
             String word = words.group().toLowerCase(Locale.ROOT);
@@ -164,7 +166,7 @@ final class FooterDetector {
         return total;
     }
 
-    private static boolean mentionsTotal(String cell) {
+    static boolean mentionsTotal(String cell) {
         return WORD.matcher(cell)
                 .results()
                 .anyMatch(word -> TOTALS.contains(word.group().toLowerCase(Locale.ROOT)));

@@ -12,13 +12,15 @@ import org.jspecify.annotations.Nullable;
  * @param table null for JSON
  * @param typed the columns that are not text
  * @param titles the lines before the first row, without the header
+ * @param sheet its name; null unless the file is a workbook
  */
 public record ImportLayout(
         DataFormat format,
         Charset encoding,
         DialectDetector.@Nullable Table table,
         List<TypedColumn> typed,
-        List<SkippedLine> titles) {
+        List<SkippedLine> titles,
+        @Nullable String sheet) {
     /** The columns in their order, with their types; empty for JSON. */
     public Map<String, ColumnType> columns() {
         Map<String, ColumnType> columns = new LinkedHashMap<>();

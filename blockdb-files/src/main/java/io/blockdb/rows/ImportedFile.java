@@ -1,6 +1,7 @@
 package io.blockdb.rows;
 
 import io.blockdb.base.TableName;
+import io.blockdb.input.EnvelopeInput;
 import io.blockdb.input.InputException;
 import io.blockdb.input.JsonInput;
 import io.blockdb.input.KeyFields;
@@ -9,9 +10,13 @@ import io.blockdb.input.ObjectParser;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.UsageException;
 import io.blockdb.text.WriteLimits;
+import io.blockdb.xlsx.CellKind;
+import io.blockdb.xlsx.Sheet;
+import io.blockdb.xlsx.Workbook;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -39,15 +44,21 @@ public final class ImportedFile {
      *
      * @param row the length of the longest row of CSV or TSV
      */
-    public record Limits(int row, ObjectParser objects) {
-        public static final Limits OF_COMMAND_LINE = new Limits(LineInput.LINE_MAX, ObjectParser.OF_FILES);
-        public static final Limits OF_SERVER = new Limits(256 << 10, ObjectParser.BOUNDED);
+    public record Limits(int row, ObjectParser objects, Workbook.Limits workbook) {
+        public static final Limits OF_COMMAND_LINE =
+                new Limits(LineInput.LINE_MAX, ObjectParser.OF_FILES, Workbook.Limits.OF_COMMAND_LINE);
+        public static final Limits OF_SERVER = new Limits(256 << 10, ObjectParser.BOUNDED, Workbook.Limits.OF_SERVER);
     }
 
     private final FileOptions options;
     private final Limits limits;
     private @Nullable InputText text;
     private @Nullable ImportLayout layout;
+
+    /** Null unless the file is a workbook. It is read once, however often the file is opened. */
+    private @Nullable Sheet sheet;
+
+    private List<String> sheets = List.of();
     /** Checks the text before anything is written; null if only its encoding is checked. */
     private @Nullable ContentCheck furtherCheck;
     /** What was recognized in the file and decides how it is read. */
@@ -67,20 +78,28 @@ public final class ImportedFile {
      */
     public OperationInput open(LineSource source, String file, TableName name, InstantSource clock) throws IOException {
         KeyTemplate key = options.template();
-        DataFormat format = options.formatOf(file);
-        DialectDetector.Shape shape = options.shape(format);
+        boolean workbook = source.isZip();
+        DataFormat format = workbook ? DataFormat.XLSX : options.formatOf(file);
+        DialectDetector.Shape shape = workbook ? options.sheetShape() : options.shape(format);
+        if (options.array() != null && format != DataFormat.JSONL) {
+            throw new UsageException("--array is for JSON, but the format is " + format);
+        }
         if (key == null && !options.types().names().isEmpty()) {
             throw new UsageException("--type needs --key or --key-template");
         }
         found.clear();
         furtherCheck = null;
         try {
-            InputText opened = InputText.open(source, options.encoding());
+            InputText opened = InputText.open(workbook ? sheetOf(source) : source, options.encoding());
+            if (!workbook && (format == DataFormat.XLSX || options.sheet() != null)) {
+                throw new UsageException("this is text, not a workbook: leave out --sheet and --format xlsx");
+            }
             text = opened;
             if (!opened.charset().equals(StandardCharsets.UTF_8)) {
                 found.add("encoding " + opened.charset());
             }
-            layout = new ImportLayout(format, opened.charset(), null, List.of(), List.of());
+            layout = new ImportLayout(
+                    format, opened.charset(), null, List.of(), List.of(), sheet == null ? null : sheet.name());
             OperationInput operations = format == DataFormat.JSONL
                     ? objects(opened, key, name, clock)
                     : rows(opened, shape, key, name, clock);
@@ -92,6 +111,23 @@ public final class ImportedFile {
         } catch (UsageException e) {
             throw about(file, e);
         }
+    }
+
+    /** The text of the chosen sheet. */
+    private LineSource sheetOf(LineSource source) throws IOException {
+        if (sheet == null) {
+            try (Workbook workbook = Workbook.open(source.content(), limits.workbook())) {
+                sheets = workbook.sheets();
+                sheet = workbook.read(options.sheet());
+            }
+        }
+        found.add("sheet " + sheet.name());
+        return new LineSource("the sheet", sheet.text(), true, 0);
+    }
+
+    /** The sheets of a workbook, also if it was refused because none was chosen; empty for other files. */
+    public List<String> sheets() {
+        return sheets;
     }
 
     private static UsageException about(String file, UsageException e) {
@@ -110,7 +146,9 @@ public final class ImportedFile {
             throw new IllegalStateException("the file is not open");
         }
         try {
-            text.check(LineSource.unpacked(file, again), furtherCheck == null ? content -> {} : furtherCheck);
+            text.check(
+                    sheet == null ? LineSource.unpacked(file, again) : sheet.text(),
+                    furtherCheck == null ? content -> {} : furtherCheck);
         } catch (UsageException e) {
             throw about(file, e);
         }
@@ -119,14 +157,32 @@ public final class ImportedFile {
     private OperationInput objects(InputText opened, @Nullable KeyTemplate key, TableName name, InstantSource clock)
             throws IOException {
         refuseRows(opened);
-        if (isDocument(opened)) {
+        String array = options.array();
+        String likely = EnvelopeInput.likelyArray(
+                new StringReader(new String(opened.head(), StandardCharsets.UTF_8).replace("\ufeff", "")));
+        String hint = likely == null || likely.equals(array)
+                ? ""
+                : "; if the rows are in '" + likely + "', add --array " + likely;
+        if (array != null) {
+            found.add("array " + array);
+            furtherCheck = content -> {
+                try {
+                    new JsonDocument(Set.of(), "").check(new EnvelopeInput(content, array));
+                } catch (EnvelopeInput.MissingArrayException e) {
+                    throw new UsageException(e.getMessage() + hint + "; nothing was written");
+                }
+            };
+        } else if (isDocument(opened)) {
             found.add("document");
-            furtherCheck = new JsonDocument(key == null ? Set.of("key") : fields(key))::check;
+            furtherCheck = new JsonDocument(key == null ? Set.of("key") : fields(key), hint)::check;
         }
         JsonOperations.Mapping mapping = key == null
                 ? new OperationParser(name, clock, limits.objects())::parseAny
                 : new KeyedJsonMapping(limits.objects(), name, key, options.valueField());
-        return new JsonOperations(new JsonInput(opened.content()), mapping);
+        return new JsonOperations(
+                new JsonInput(array == null ? opened.content() : new EnvelopeInput(opened.content(), array)),
+                mapping,
+                array == null ? hint : "");
     }
 
     /** The fields that the key and the value need. */
@@ -203,10 +259,11 @@ public final class ImportedFile {
             found.add("line " + table.line() + ", " + table.dialect());
         }
         Header header = table.header();
+        KeyedRowMapping.CellKinds kinds = kinds(header);
         RowMapping mapping = key == null
                 ? new ExportedRowMapping(name, clock, header)
                 : new KeyedRowMapping(
-                        name, header, key, options.valueField(), options.types().columns(header));
+                        name, header, key, options.valueField(), options.types().columns(header), kinds);
         // Somebody who writes --key 1 may mean the first column of a file without a header.
         if (table.line() > 0 && shape.headerLine() == 0 && wanted.stream().allMatch(Cells::isFigure)) {
             HeaderCheck.require(table);
@@ -214,12 +271,26 @@ public final class ImportedFile {
         List<TypedColumn> typed = options.types().columns(header);
         FooterDetector footerDetector = key == null ? null : new FooterDetector(header, table.body());
         layout = new ImportLayout(
-                layout().format(), opened.charset(), table, typed, opened.titles(table.lines(), table.line()));
+                layout().format(),
+                opened.charset(),
+                table,
+                typed,
+                opened.titles(table.lines(), table.line()),
+                layout().sheet());
         if (key != null && !typed.isEmpty()) {
-            RowMapping checked = new KeyedRowMapping(name, header, key, options.valueField(), typed);
+            RowMapping checked = new KeyedRowMapping(name, header, key, options.valueField(), typed, kinds);
             furtherCheck = content -> refuseUndecided(rows(content, table, checked, footerDetector));
         }
         return rows(opened.content(), table, mapping, footerDetector);
+    }
+
+    private KeyedRowMapping.CellKinds kinds(Header header) {
+        Sheet typed = sheet;
+        if (typed == null) {
+            return (line, column) -> CellKind.TEXT;
+        }
+        Set<Integer> texts = Set.copyOf(options.types().texts(header));
+        return (line, column) -> texts.contains(column) ? CellKind.TEXT : typed.kind(line, column);
     }
 
     private RowOperations rows(
@@ -252,13 +323,17 @@ public final class ImportedFile {
 
     /** Everything that decides how cells are converted; empty if none is. */
     public String typeMeaning() {
-        return options.types().meaning(layout().typed());
+        DialectDetector.Table table = layout().table();
+        return options.types().meaning(layout().typed())
+                + (sheet == null || table == null
+                        ? ""
+                        : " texts " + options.types().texts(table.header()));
     }
 
     /** Everything that decides how a line is split. An interrupted import continues only if all of this is the same. */
-    public List<String> meaning(String file, TableName name) {
+    public List<String> meaning(TableName name) {
         List<String> meaning = new ArrayList<>(Arrays.asList(
-                options.formatOf(file).toString(),
+                layout().format().toString(),
                 name.toString(),
                 "key " + options.keyField(),
                 "template " + options.keyTemplate(),

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** Checks a whole JSON text before anything in it is written to the database. */
 final class JsonDocument {
@@ -36,11 +35,14 @@ final class JsonDocument {
     private final List<String> fields = new ArrayList<>();
     private int fieldCount;
     private boolean nested;
-    /** The first field that holds an array of objects. */
-    private @Nullable String rows;
+    private final String hint;
 
-    /** @param wanted the fields that every row must have */
-    JsonDocument(Set<String> wanted) {
+    /**
+     * @param wanted the fields that every row must have
+     * @param hint ends the message about an object that lacks them
+     */
+    JsonDocument(Set<String> wanted, String hint) {
+        this.hint = hint;
         this.missing = new HashSet<>(wanted);
     }
 
@@ -79,12 +81,7 @@ final class JsonDocument {
                 fields.add("'" + name + "'" + (value == JsonToken.START_ARRAY ? " (an array)" : ""));
             }
             nested |= value.isStructStart();
-            if (value == JsonToken.START_ARRAY && parser.nextToken() == JsonToken.START_OBJECT && rows == null) {
-                rows = name;
-            }
-            while (parser.getParsingContext().getNestingDepth() > 1) {
-                parser.nextToken();
-            }
+            parser.skipChildren();
         }
     }
 
@@ -97,11 +94,6 @@ final class JsonDocument {
         throw new UsageException("expected JSON objects with the field '"
                 + missing.iterator().next() + "', found one object with the fields " + String.join(", ", fields)
                 + more
-                + (rows == null ? "" : "; jq -c '." + path(rows) + "[]' FILE writes the rows in '" + rows + "'"));
-    }
-
-    /** A field as jq names it. */
-    private static String path(String field) {
-        return field.matches("[A-Za-z_][A-Za-z0-9_]*") ? field : "[\"" + field + "\"]";
+                + hint);
     }
 }

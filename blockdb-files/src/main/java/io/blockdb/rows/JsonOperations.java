@@ -15,8 +15,11 @@ final class JsonOperations implements OperationInput {
 
     private final JsonInput objects;
     private final Mapping mapping;
+    private String hint;
 
-    JsonOperations(JsonInput objects, Mapping mapping) {
+    /** @param hint ends the message of each failure before the first good object */
+    JsonOperations(JsonInput objects, Mapping mapping, String hint) {
+        this.hint = hint;
         this.objects = objects;
         this.mapping = mapping;
     }
@@ -34,9 +37,11 @@ final class JsonOperations implements OperationInput {
     @Override
     public InputLine read() throws IOException {
         try {
-            return mapping.map(objects.line(), objects.text());
+            InputLine line = mapping.map(objects.line(), objects.text());
+            hint = "";
+            return line;
         } catch (InputException e) {
-            throw new UsageException(String.valueOf(e.getMessage()));
+            throw new UsageException(e.getMessage() + hint);
         }
     }
 

@@ -7,6 +7,7 @@ import io.blockdb.text.Encoding;
 import io.blockdb.text.OutputLineBuffer;
 import io.blockdb.text.UsageException;
 import io.blockdb.text.WriteLimits;
+import io.blockdb.xlsx.CellKind;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 final class KeyedRowMapping implements RowMapping {
+    /** What the file itself says about its cells. In CSV all are text. */
+    interface CellKinds {
+        CellKind of(long line, int column);
+    }
+
     private final TableName table;
     private final Header header;
     private static final int FIXED = -1;
@@ -41,13 +47,22 @@ final class KeyedRowMapping implements RowMapping {
     /** For each column, the converted cell of the current row; null for text. */
     private final @Nullable String[] converted;
 
+    private final CellKinds kinds;
+
     private final OutputLineBuffer text = new OutputLineBuffer();
 
     /**
      * @param value the name of the column that is the value; null: all columns
      * @throws UsageException if a column is missing
      */
-    KeyedRowMapping(TableName table, Header header, KeyTemplate key, @Nullable String value, List<TypedColumn> typed) {
+    KeyedRowMapping(
+            TableName table,
+            Header header,
+            KeyTemplate key,
+            @Nullable String value,
+            List<TypedColumn> typed,
+            CellKinds kinds) {
+        this.kinds = kinds;
         this.table = table;
         this.header = header;
         List<KeyTemplate.Part> parts = key.parts();
@@ -75,11 +90,27 @@ final class KeyedRowMapping implements RowMapping {
     public InputLine map(DelimitedInput row) {
         header.check(row);
         for (TypedColumn column : typed) {
-            converted[column.index()] = column.convert(row);
+            // The decimal mark is that of texts. A number of a workbook has none.
+            boolean exact = column.type() == ColumnType.NUMBER && kind(row, column.index()) == CellKind.NUMBER;
+            converted[column.index()] = exact ? row.text(column.index()) : column.convert(row);
         }
         byte[] key = WriteLimits.key(key(row));
         byte[] value = WriteLimits.value(valueColumn < 0 ? object(row) : column(row, valueColumn));
         return new OperationLine(row.line(), false, table, key, value, 0);
+    }
+
+    /** @throws UsageException if the cell has no value that could be stored */
+    private CellKind kind(DelimitedInput row, int column) {
+        CellKind kind = kinds.of(row.line(), column);
+        if (kind == CellKind.ERROR) {
+            String cell = String.valueOf(row.text(column));
+            throw new UsageException("column '" + header.names().get(column) + "': expected a value, found "
+                    + (cell.startsWith("=")
+                            ? "a formula without a stored result: open the workbook in Excel or LibreOffice, and save it"
+                            : "the error " + Cells.shown(cell)
+                                    + ": correct the cell, or make the column text with --type"));
+        }
+        return kind;
     }
 
     private byte[] key(DelimitedInput row) {
@@ -107,7 +138,7 @@ final class KeyedRowMapping implements RowMapping {
         String cell = converted[column];
         if (cell != null) {
             text.append(cell);
-        } else {
+        } else if (kind(row, column) != CellKind.EMPTY) {
             check(row, column);
             text.append(row.array(), row.start(column), row.end(column));
         }
@@ -124,6 +155,11 @@ final class KeyedRowMapping implements RowMapping {
             String cell = converted[i];
             if (type != null && cell != null) {
                 text.append(type.json(cell));
+                continue;
+            }
+            CellKind kind = kind(row, i);
+            if (kind != CellKind.TEXT) {
+                text.append(kind == CellKind.EMPTY ? "null" : String.valueOf(row.text(i)));
                 continue;
             }
             if (!text.append((byte) '"').appendJson(row.array(), row.start(i), row.end(i))) {

@@ -6,12 +6,15 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
+import java.util.Arrays;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
 /** The content of a file or of standard input, unpacked if it is compressed by gzip. */
 public final class LineSource implements Closeable {
-    private final InputStream content;
+    private static final byte[] ZIP = {'P', 'K', 3, 4};
+
+    private final PushbackInputStream content;
     private final CountingStream counting;
     private final boolean file;
     private final long size;
@@ -22,7 +25,7 @@ public final class LineSource implements Closeable {
      */
     public LineSource(String name, InputStream source, boolean file, long size) throws IOException {
         this.counting = new CountingStream(source);
-        this.content = unpacked(name, counting);
+        this.content = new PushbackInputStream(unpacked(name, counting), ZIP.length);
         this.file = file;
         this.size = size;
     }
@@ -48,6 +51,13 @@ public final class LineSource implements Closeable {
     /** Whether this is a regular file, which can be read again. */
     boolean isFile() {
         return file;
+    }
+
+    /** Whether the content is a zip archive, as a workbook is. Called before anything is read. */
+    boolean isZip() throws IOException {
+        byte[] magic = content.readNBytes(ZIP.length);
+        content.unread(magic);
+        return Arrays.equals(magic, ZIP);
     }
 
     /** The content as bytes. */

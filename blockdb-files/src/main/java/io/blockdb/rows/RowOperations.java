@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Supplier;
@@ -55,6 +56,7 @@ final class RowOperations implements OperationInput {
     private final String separator;
     private final @Nullable FooterDetector footerDetector;
     private final Footer footer;
+    private final SumRowDetector sums;
 
     private final Queue<Row> held = new ArrayDeque<>();
     private final Queue<Row> ready = new ArrayDeque<>();
@@ -80,6 +82,7 @@ final class RowOperations implements OperationInput {
         this.separator = Character.toString(table.dialect().separator());
         this.footerDetector = footer.rows == 0 ? null : footerDetector;
         this.footer = footer;
+        this.sums = new SumRowDetector(table.header(), this.footerDetector == null ? List.of() : table.body());
     }
 
     @Override
@@ -105,19 +108,34 @@ final class RowOperations implements OperationInput {
             if (footer.rows < 0) {
                 endTable(); // files were joined
             }
+            sums.endSection();
             skip("it repeats the header");
             return;
         }
         RowKind look = footerDetector == null
                 ? RowKind.RECORD
                 : footerDetector.classify(rows, footer.rows < 0 && !held.isEmpty());
-        int toHold = footer.rows >= 0 ? footer.rows : look == RowKind.RECORD ? 0 : FOOTER_MAX;
-        String text = toHold == 0 ? "" : Cells.shown(String.join(separator, Cells.of(rows)));
-        held.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), content(), look, text));
+        RowKind shape = rows.problem() == null ? sums.classify(this::cell, look == RowKind.TOTAL) : RowKind.RECORD;
+        int toHold = footer.rows >= 0 ? footer.rows : look == RowKind.RECORD && shape != RowKind.TOTAL ? 0 : FOOTER_MAX;
+        String text = toHold == 0 && shape == RowKind.RECORD ? "" : Cells.shown(String.join(separator, Cells.of(rows)));
+        held.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), content(), shape, text));
         while (held.size() > toHold) {
             Row row = held.remove();
-            ready.add(row.look == RowKind.TOTAL ? leftOut(row, "a total") : row);
+            ready.add(
+                    switch (row.look) {
+                        case TOTAL -> leftOut(row, "a total");
+                        case SUM ->
+                            row.as(
+                                    SkippedLine.Kind.DOUBTFUL,
+                                    row.text
+                                            + " looks like a total, because it has the sum of the rows above and lacks a field of theirs: remove it from the file, or treat it as a record with --skip-footer 0");
+                        case RECORD, FOOTER -> row;
+                    });
         }
+    }
+
+    private String cell(int column) {
+        return column < rows.count() ? String.valueOf(rows.text(column)) : "";
     }
 
     private void skip(String reason) {
@@ -206,7 +224,16 @@ final class RowOperations implements OperationInput {
 
     @Override
     public void skipTo(long offset, long lines) throws IOException {
-        rows.skipTo(offset, lines);
+        if (!sums.hasAmounts()) {
+            rows.skipTo(offset, lines);
+            return;
+        }
+        // A later total is recognized only by all the rows above it.
+        while (rows.offset() < offset && rows.next()) {
+            take();
+            ready.clear();
+        }
+        held.clear();
     }
 
     @Override

@@ -64,6 +64,15 @@ public record TypeOptions(
         return columns;
     }
 
+    /** The places of the columns that {@code --type} makes text. */
+    List<Integer> texts(Header header) {
+        return types.stream()
+                .filter(given -> type(given) == ColumnType.TEXT)
+                .map(given -> header.index("--type", name(given)))
+                .sorted()
+                .toList();
+    }
+
     /** What the options say about these columns, whatever their order; empty if all columns are text. */
     String meaning(List<TypedColumn> columns) {
         StringBuilder meaning = new StringBuilder();

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import io.blockdb.cli.output.Output;
+import io.blockdb.imports.DryRunTarget;
 import io.blockdb.imports.ImportJson;
 import io.blockdb.imports.Importer;
 import io.blockdb.imports.ReportLineSelector;
@@ -15,7 +16,6 @@ import io.blockdb.rows.OperationLine;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
-import java.util.List;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
@@ -56,13 +56,16 @@ final class DryRunReport {
 
     private void beginText(ImportLayout layout) throws IOException {
         out.line("Format:     " + layout.format());
-        out.line("Encoding:   " + layout.encoding().name());
+        String sheet = layout.sheet();
+        out.line(sheet == null ? "Encoding:   " + layout.encoding().name() : "Sheet:      " + Text.printable(sheet));
         DialectDetector.Table table = layout.table();
         if (table != null) {
             StringJoiner names = new StringJoiner(", ");
             layout.columns()
                     .forEach((name, type) -> names.add(type == ColumnType.TEXT ? name : name + " (" + type + ")"));
-            out.line("Separator:  " + table.dialect().separatorName());
+            if (sheet == null) {
+                out.line("Separator:  " + table.dialect().separatorName());
+            }
             out.line("Header:     " + (table.line() == 0 ? "none, --columns gives the names" : "line " + table.line()));
             out.line("Columns:    " + Text.printable(names.toString()));
         }
@@ -95,13 +98,16 @@ final class DryRunReport {
      * Prints the summary.
      *
      * @param stoppedAt the line at which a strict import would stop; 0: it would not
-     * @param gaps what could not be checked
      */
-    void end(Importer importer, long stoppedAt, List<String> gaps) throws IOException {
+    void end(Importer importer, long stoppedAt, DryRunTarget target) throws IOException {
         lines.flush();
         if (json == null) {
             out.line("");
-            for (String gap : gaps) {
+            if (target.replacing() > 0) {
+                out.line("Replaces: " + CountFormat.format(target.replacing(), "stored record")
+                        + "; the history keeps the old values");
+            }
+            for (String gap : target.gaps()) {
                 out.line("Not checked: " + gap);
             }
             out.line("Dry run, nothing was written. The import would %s: %s"
@@ -115,7 +121,7 @@ final class DryRunReport {
         json.writeEndArray();
         ImportJson.counts(json, importer);
         json.writeNumberField("stopped_at_line", stoppedAt);
-        ImportJson.notChecked(json, gaps);
+        ImportJson.forecast(json, target.replacing(), target.gaps());
         json.writeEndObject();
         json.flush();
         out.line("");

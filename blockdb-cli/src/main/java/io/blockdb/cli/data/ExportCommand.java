@@ -118,6 +118,9 @@ public final class ExportCommand extends BaseCommand {
                     .formatted(DataFormat.JSONL.toString().equals(file) ? "jsonl" : "csv"));
         }
         DataFormat format = DataFormat.of(outputFormat, file);
+        if (format == DataFormat.XLSX) {
+            throw new UsageException("export writes no workbook: --for-spreadsheet writes CSV that Excel opens");
+        }
         if (forSpreadsheet && (format == DataFormat.TSV || outputFormat == DataFormat.JSONL)) {
             throw new UsageException("--for-spreadsheet writes CSV, not " + format);
         }

@@ -37,6 +37,7 @@ public abstract sealed class ExportRows permits ExportRows.Lines, ExportRows.Del
             case JSONL -> new Lines(out);
             case CSV -> new Delimited(out, ',');
             case TSV -> new Delimited(out, '\t');
+            case XLSX -> throw new IllegalArgumentException("an export cannot be a workbook");
         };
     }
 

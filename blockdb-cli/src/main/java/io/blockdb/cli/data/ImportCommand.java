@@ -19,8 +19,10 @@ import io.blockdb.imports.DatabaseTarget;
 import io.blockdb.imports.DryRunTarget;
 import io.blockdb.imports.ImportBatch;
 import io.blockdb.imports.ImportBatcher;
+import io.blockdb.imports.ImportTarget;
 import io.blockdb.imports.ImportedRange;
 import io.blockdb.imports.Importer;
+import io.blockdb.rows.FileOptions;
 import io.blockdb.rows.ImportedFile;
 import io.blockdb.rows.LineSource;
 import io.blockdb.rows.OperationInput;
@@ -53,7 +55,7 @@ import picocli.CommandLine.Parameters;
             "else is jsonl. In csv and tsv, the header names the columns. Titles above it, other separators and",
             "UTF-16 are recognized. A JSON object may be on one line or on several, or be an element of an array.",
             "A file that can be read in two ways is refused before anything is written, and the message names the",
-            "option that decides.",
+            "option that decides. An Excel workbook (.xlsx) is recognized, and its cells keep their types.",
             "",
             "--dry-run shows how the file is read, the first records as they would be stored, and every line that",
             "would fail or be skipped. It writes nothing, and ends with the exit code of the import.",
@@ -95,6 +97,8 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli import prices.csv --key item --table prices --unchanged skip",
             "  blockdb-cli import rates.tsv --key currency --value rate --strict",
             "  blockdb-cli import events.jsonl --key id",
+            "  blockdb-cli import cloudtrail.json.gz --array Records --key eventID",
+            "  blockdb-cli import invoices.xlsx --sheet March --key no",
             "  zcat dump.jsonl.gz | blockdb-cli import --table packages -"
         })
 public final class ImportCommand extends BaseCommand {
@@ -139,7 +143,7 @@ public final class ImportCommand extends BaseCommand {
 
     @Option(
             names = "--strict",
-            description = "Stop at the first line that cannot be written. Nothing of its batch is written.")
+            description = "Stop at the first line that cannot be written. Nothing after it is written.")
     private boolean strict;
 
     @Option(names = "--restart", description = "Import the whole file again, even if it was imported before.")
@@ -216,7 +220,7 @@ public final class ImportCommand extends BaseCommand {
         try (ProgressBar bar = new ProgressBar(session(), "Reading", true)) {
             return ImportJournal.of(
                     path,
-                    input.meaning(file, name),
+                    input.meaning(name),
                     content -> input.check(file, content),
                     bytes -> bar.show(bytes, size, Sizes.format(bytes)));
         }
@@ -235,8 +239,9 @@ public final class ImportCommand extends BaseCommand {
         try (ProgressBar bar = new ProgressBar(session(), "Importing", true)) {
             bar.startAt(source.bytesRead());
             ImportProgress progress = new ImportProgress(messages(), bar, source.size());
+            ImportTarget writing = new DatabaseTarget(db, start.written);
             Importer importer = new Importer(
-                    new DatabaseTarget(db, start.written),
+                    writing,
                     journal == null ? null : journal.after(start.from),
                     strict,
                     unchanged == UnchangedPolicy.SKIP,
@@ -252,6 +257,8 @@ public final class ImportCommand extends BaseCommand {
                 throw e;
             }
             progress.end();
+            bar.clear();
+            warnOfRepeatedKeys(importer, writing);
             return importer;
         }
     }
@@ -286,8 +293,19 @@ public final class ImportCommand extends BaseCommand {
             stoppedAt = e.line();
             report.listener().failed(e.line(), e.reason());
         }
-        report.end(importer, stoppedAt, rehearsal.gaps());
+        report.end(importer, stoppedAt, rehearsal);
+        warnOfRepeatedKeys(importer, rehearsal);
         return stoppedAt == 0 && importer.failed() == 0 ? ExitCode.DONE : ExitCode.NO;
+    }
+
+    /** In a write-once table such rows fail, and in a file of operations they are meant. */
+    private void warnOfRepeatedKeys(Importer importer, ImportTarget into) throws IOException {
+        FileOptions given = options.given();
+        boolean keyed = given.keyField() != null || given.keyTemplate() != null;
+        if (keyed && importer.repeatedKeys().count() > 0 && into.isVersioned(table.toWrite())) {
+            out().flush();
+            messages().warning(importer.repeatedKeys().warning());
+        }
     }
 
     /** Finds where this run begins, and moves the input there. */

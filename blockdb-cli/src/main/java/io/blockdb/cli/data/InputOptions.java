@@ -14,8 +14,20 @@ final class InputOptions {
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
-            description = "jsonl, csv or tsv; default: by the file's ending.")
+            description = "jsonl, csv, tsv or xlsx; default: by the file's ending.")
     private @Nullable DataFormat inputFormat;
+
+    @Option(
+            names = "--sheet",
+            paramLabel = "NAME",
+            description = "The sheet of a workbook, by name or number; default: the only one.")
+    private @Nullable String sheet;
+
+    @Option(
+            names = "--array",
+            paramLabel = "FIELD",
+            description = "The array that has the rows, if a JSON object is around them.")
+    private @Nullable String array;
 
     @Option(
             names = "--key",
@@ -101,6 +113,8 @@ final class InputOptions {
                 pad,
                 escapes,
                 new TypeOptions(types, decimalComma, decimalPoint, dateFormat),
-                footer.rows());
+                footer.rows(),
+                sheet,
+                array);
     }
 }

@@ -13,6 +13,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.server.http.RunningServer.Answer;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.MemoryBudget;
+import io.blockdb.testing.Workbooks;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -204,6 +205,16 @@ class ImportTest {
                 query + "&dry_run=true",
                 rows(0) + "x,a,b\n".repeat(2) + rows(300).substring(8).replace(",a", ",\"a\"b"));
         assertEquals(100, many.body().split("\"fail\"", -1).length - 1, many::body);
+    }
+
+    @Test
+    void aWorkbookNamesItsSheetsAndKeepsToTheLimits() throws IOException {
+        String rows = Workbooks.row(Workbooks.text("id"))
+                + Workbooks.row("<c t='s'><v>0</v></c>").repeat(300);
+        byte[] file = Workbooks.of("<si><t>" + "x".repeat(30_000) + "</t></si>", List.of(), rows, " ".repeat(65 << 20));
+        refused(admin, "table=book&key=id", file, 400, "\"sheets\":[\"S1\",\"S2\"]");
+        refused(admin, "table=book&key=id&sheet=S1", file, 413, "has a sheet with more than 8");
+        refused(admin, "table=book&key=id&sheet=S2", file, 413, "inflates to more than 64");
     }
 
     @Test

@@ -20,6 +20,7 @@ import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.service.Deadline;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
+import io.blockdb.text.UsageException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;
@@ -102,8 +103,11 @@ final class FileImport {
                 }
                 report.importer().write(batch);
             }
-            report.notChecked(dryRun.gaps());
+            report.forecast(dryRun);
             return report;
+        } catch (UsageException e) {
+            HttpProblem problem = ProblemMapper.of(e, "for an import");
+            throw file.sheets().isEmpty() ? problem : problem.with("sheets", file.sheets());
         }
     }
 

@@ -1,6 +1,7 @@
 package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.imports.DryRunTarget;
 import io.blockdb.imports.ImportJson;
 import io.blockdb.imports.ImportTarget;
 import io.blockdb.imports.Importer;
@@ -28,6 +29,7 @@ final class ImportReport {
     private final List<Outcome> shown = new ArrayList<>();
     private final Map<String, Integer> counts = new HashMap<>();
     private List<String> gaps = List.of();
+    private long replacing;
 
     ImportReport(ImportLayout layout, ImportTarget target, boolean skipUnchanged) throws IOException {
         ReportLineSelector lines = new ReportLineSelector(this::keep);
@@ -48,9 +50,10 @@ final class ImportReport {
         return importer;
     }
 
-    /** Notes what a rehearsal could not check. */
-    void notChecked(List<String> given) {
-        gaps = given;
+    /** Notes what a dry run has found out beside the outcomes of the lines. */
+    void forecast(DryRunTarget dryRun) {
+        replacing = dryRun.replacing();
+        gaps = dryRun.gaps();
     }
 
     long failed() {
@@ -74,6 +77,6 @@ final class ImportReport {
         }
         json.writeEndArray();
         ImportJson.counts(json, importer);
-        ImportJson.notChecked(json, gaps);
+        ImportJson.forecast(json, replacing, gaps);
     }
 }

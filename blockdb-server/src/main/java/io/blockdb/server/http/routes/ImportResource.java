@@ -61,6 +61,7 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
             "application/octet-stream",
             "application/json",
             "application/x-ndjson",
+            "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
             "text/csv",
             "text/tab-separated-values");
 
@@ -192,7 +193,9 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
                         HttpArguments.flag(ctx, "decimal_comma"),
                         HttpArguments.flag(ctx, "decimal_point"),
                         ctx.queryParam("date_format")),
-                footer);
+                footer,
+                ctx.queryParam("sheet"),
+                ctx.queryParam("array"));
     }
 
     private static @Nullable DataFormat format(@Nullable String given) {
@@ -204,6 +207,6 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
                 return format;
             }
         }
-        throw HttpProblem.invalid("format must be csv, tsv or jsonl, is '" + InputSanitizer.text(given) + "'");
+        throw HttpProblem.invalid("format must be csv, tsv, jsonl or xlsx, is '" + InputSanitizer.text(given) + "'");
     }
 }

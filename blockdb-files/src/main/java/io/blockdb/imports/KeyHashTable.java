@@ -1,12 +1,12 @@
 package io.blockdb.imports;
 
 /**
- * What a dry run would have written: a number for each key, by the hash of the key. A key takes 21 to 43 bytes. When the
+ * A number for each key, by the hash of the key. A key takes 21 to 43 bytes. When the
  * memory is used up, further keys are not remembered.
  *
  * <p>Threading: one thread at a time.
  */
-final class DryRunKeys {
+final class KeyHashTable {
     private static final int SLOT_BYTES = 2 * Long.BYTES;
     private static final int SLOTS_MAX = 1 << 30;
 
@@ -19,7 +19,7 @@ final class DryRunKeys {
     private int size;
     private boolean overflowed;
 
-    DryRunKeys(long bytesMax) {
+    KeyHashTable(long bytesMax) {
         this.slotsMax = Math.min(SLOTS_MAX, bytesMax / SLOT_BYTES);
     }
 

@@ -1,0 +1,120 @@
+package io.blockdb.cli;
+
+import static io.blockdb.testing.Workbooks.number;
+import static io.blockdb.testing.Workbooks.row;
+import static io.blockdb.testing.Workbooks.text;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.testing.Workbooks;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Workbooks, envelopes, totals in unknown languages, and keys that repeat. */
+final class ImportShapesTest {
+    private CliHarness cli;
+    private Path file;
+
+    @BeforeEach
+    void begin(@TempDir Path temp) {
+        cli = new CliHarness(temp.resolve("data"));
+        file = temp.resolve("file");
+    }
+
+    private void imports(String options, String... expected) {
+        CliHarness.Result result =
+                cli.run(Stream.concat(Stream.of("import", file.toString()), Stream.of(options.split(" ")))
+                        .toArray(String[]::new));
+        for (String part : expected) {
+            assertTrue(
+                    (result.out() + result.err()).contains(part),
+                    () -> part + " is not in " + result.out() + result.err());
+        }
+    }
+
+    private void has(String key, String value) {
+        assertEquals(value.replace('\'', '"'), cli.run("get", key).out().strip());
+    }
+
+    @Test
+    void theCellsOfAWorkbookKeepTheirTypes() throws IOException {
+        String day = number("46085", 2);
+        Files.write(
+                file,
+                Workbooks.of(
+                        "",
+                        List.of("0000", "dd.mm.yy"),
+                        row(text("Cover")),
+                        row(text("Invoices"))
+                                + row()
+                                + row(text("no"), text("day"), text("amount"), text("paid"))
+                                + row(number("7", 1), day, "<c><f>1+2</f><v>12.345</v></c>", "<c t='b'><v>1</v></c>")
+                                + row(text("0008"), day, text("1.200,50"))
+                                + row(text("0009"), day, "<c t='e'><f>1/0</f><v>#DIV/0!</v></c>")
+                                + row(text("0010"), day, "<c><f>1+2</f><v/></c>")));
+        imports("--key no", "choose one with --sheet: 'S1', 'S2'");
+        imports(
+                "--key no --sheet 2 --dry-run --type amount=text",
+                "Sheet:      S2",
+                "\"amount\":\"12.345\"",
+                "failed 0");
+        String options = "--key no --sheet s2 --type amount=number --decimal-comma";
+        imports(
+                options,
+                "imported 2,",
+                "line 6: column 'amount': expected a value, found the error '#DIV/0!'",
+                "without a stored result");
+        has("0007", "{'no':'0007','day':'2026-03-04','amount':12.345,'paid':true}");
+        has("0008", "{'no':'0008','day':'2026-03-04','amount':1200.50,'paid':null}");
+        imports(options, "already imported completely");
+    }
+
+    @Test
+    void theRowsOfEnvelopesAreImportedAndResumed() throws IOException {
+        Files.writeString(
+                file, "{\"Records\":[{\"id\":1},{}, {\"id\": 2}]}\n{\"Records\":[{\"id\":3}],\"n\":[{\"id\":4}]}\n");
+        imports("--key id", "add --array Records");
+        imports("--key id --array records", "with the array 'records'", "nothing was written");
+        imports("--key id --array Records --strict --batch-size 1", "imported 1,");
+        imports("--key id --array Records", "imported 2, already there 0, failed 1");
+        has("2", "{'id': 2}");
+    }
+
+    @Test
+    void theShapeOfATotalRefusesItButNeverSkipsIt() throws IOException {
+        Files.writeString(
+                file,
+                "name;kind;amount\na;x;1.000,10\nb;x;-0,2\nToplam;--;999,90\nc;y;5\nToplam 2;;5\nGenel;;1.004,90\n");
+        String options = "--format csv --key name --skip-footer";
+        imports(options, "imported 3, already there 0, failed 3", "line 4: 'Toplam;--;999,90' looks like a total");
+        imports(options, "imported 0, already there 0, failed 3");
+        imports(options + " 0 --restart", "imported 3, already there 3, failed 0");
+
+        Files.writeString(file, "name,kind,amount\nd,x,$1.50\nAccount Total,,$1.50\ne,x,$2\n");
+        imports(options, "imported 2, already there 0, failed 0", "line 3 is left out");
+    }
+
+    @Test
+    void aRecordMayHaveTheSumOfOthers() throws IOException {
+        for (String rows :
+                List.of("a,x,1\nb,x,2\nc,,3", "a,x,5\nb,x,5\nc,x,10", "a,x,5\nb,x,5\nc,,10\nd,,7", "a,x,5\nb,,5")) {
+            Files.writeString(file, "name,kind,amount\n" + rows);
+            imports("--format csv --key name --dry-run", "failed 0");
+        }
+    }
+
+    @Test
+    void rowsThatReplaceOthersAreCounted() throws IOException {
+        cli.run("table", "create", "t", "--policy", "versioned").done();
+        Files.writeString(file, "id,text\n1,a\n2,b\n1,c\n");
+        String warning = "1 row has the key of an earlier row (line 4 has that of line 2)";
+        imports("--format csv --key id --table t", warning);
+        imports("--format csv --key id --table t --restart --dry-run", warning, "Replaces: 2 stored records");
+    }
+}

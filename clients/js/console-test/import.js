@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { mustBeAccessible, press, settled, tab, textOf, visit } from "./browser.js";
 import { sharded, single, tokenOfNew } from "./servers.js";
 
@@ -97,4 +98,33 @@ test("a writer imports into its own table only", async (t) => {
   await set(page, "Table", "rates");
   await press(page, "Write 1 record");
   assert.equal((await server.admin.get("USD", { table: "rates" }))?.text(), '{"rate":1.10,"id":"USD"}');
+});
+
+test("a key that repeats is never guessed, and warns if it is chosen", async (t) => {
+  const server = await single;
+  await server.admin.createTable("receipts", { policy: "versioned" });
+  const page = await tab(t, server, server.token);
+  await visit(page, "import");
+  await drop(page, "receipts.csv", "shop_id,receipt_id\n7,R1\n7,R2\n7,R3\n");
+  assert.doesNotMatch(await textOf(page), /replace/);
+  await set(page, "Key", "shop_id");
+  assert.match(await textOf(page), /2 rows replace an earlier row of this file/);
+
+  await drop(page, "trail.json", '{"Records":[{"region":"eu","eventID":"a"},{"region":"eu","eventID":"b"}]}');
+  assert.match(await textOf(page), /“Array with the rows” Records/);
+  await set(page, "Array with the rows", "Records");
+  await press(page, "Write 2 records");
+  assert.ok(await server.admin.get("b", { table: "trail" }));
+});
+
+test("the user picks the sheet of a workbook", async (t) => {
+  const server = await single;
+  const page = await tab(t, server, server.token);
+  await visit(page, "import");
+  await page.getByLabel("Choose a file").setInputFiles(fileURLToPath(new URL("bills.xlsx", import.meta.url)));
+  await page.getByText("The workbook has 2 sheets").waitFor();
+  await set(page, "Sheet", "March");
+  await press(page, "Write 2 records");
+  const stored = '{"no":"00815","day":"2026-03-04","net":1234.56,"gross":1469.10}';
+  assert.equal((await server.admin.get("00815", { table: "bills" }))?.text(), stored);
 });

@@ -42,6 +42,8 @@ export class RefusedError extends BlockDbError {
   operations;
   /** The sequence of the newest revision, if a condition has failed and the key is present. @readonly */
   currentSequence;
+  /** The names of the sheets, if the import of a workbook was refused. @readonly */
+  sheets;
   /** How many milliseconds the server asks to wait. @readonly */
   retryAfter;
   /** Whether the answer is not BlockDB's, such as the error page of a proxy. @readonly */
@@ -54,6 +56,7 @@ export class RefusedError extends BlockDbError {
     this.reason = problem.reason;
     this.operations = problem.operations ?? [];
     this.currentSequence = problem.currentSequence;
+    this.sheets = problem.sheets;
     this.retryAfter = problem.retryAfter;
     this.foreign = problem.foreign ?? false;
   }

@@ -67,6 +67,7 @@ export function refusalOf(status, text, retryAfter) {
       reason,
       operations: /** @type {unknown[]} */ (operations).map(Number),
       currentSequence: fields.countIfAny("current_sequence"),
+      sheets: Array.isArray(fields.all.sheets) ? fields.all.sheets.map(String) : undefined,
       retrySafe: retry_safe !== false,
       retryAfter: wait,
     });

@@ -14,6 +14,8 @@ const LABELS = /** @type {Record<string, string>} */ ({
   "--key": "Key",
   "--key-template": "Key template",
   "--format": "Format",
+  "--sheet": "Sheet",
+  "--array": "Array with the rows",
   "--separator": "Separator",
   "--encoding": "Encoding",
   "--header-line": "Line of the header",
@@ -29,7 +31,7 @@ const LABELS = /** @type {Record<string, string>} */ ({
 });
 
 const SEPARATORS = { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Bar |" };
-const FORMATS = { csv: "CSV", tsv: "TSV", jsonl: "JSON" };
+const FORMATS = { csv: "CSV", tsv: "TSV", jsonl: "JSON", xlsx: "Excel" };
 /** @type {[string, string][]} */
 const FOOTERS = [
   ["", "Warn about them"],
@@ -56,7 +58,8 @@ export const inWords = (message) =>
   message.replace(/--[a-z-]+/g, (option) => (LABELS[option] ? `“${LABELS[option]}”` : option));
 
 /** @param {string} column */
-export const isIdentifier = (column) => /^(.*[ _-])?(id|key|no\.?|nr\.?|number)$/i.test(column);
+export const isIdentifier = (column) =>
+  /^(.*[ _-])?(id|key|no\.?|nr\.?|number)$/i.test(column) || /[a-z]I[dD]$/.test(column);
 
 /**
  * @param {string} file its name
@@ -76,6 +79,8 @@ export function newChoices(file, table) {
     key: "",
     template: `${stem}/{#line}`,
     format: "",
+    sheet: "",
+    array: "",
     separator: "",
     encoding: "",
     headerLine: "",
@@ -108,6 +113,8 @@ export function queryOf(choices) {
     key: /^column (.*)/s.exec(choices.key)?.[1],
     key_template: choices.key === "template" && choices.template,
     format: choices.format,
+    sheet: choices.sheet,
+    array: choices.array,
     separator: choices.separator,
     encoding: choices.encoding,
     header_line: choices.headerLine,
@@ -141,17 +148,18 @@ function select(label, options, value, set) {
  * @param {Choices} choices it changes them
  * @param {object} known
  * @param {string[]} known.columns
+ * @param {string[]} known.sheets
  * @param {string[]} known.tables those that the user may write to
  * @param {boolean} known.versioned whether unchanged rows can be told from others
  * @param {import("./import-report.js").Report} [known.report]
  * @param {() => void} changed
  */
-export function optionsForm(choices, { columns, tables, versioned, report }, changed) {
+export function optionsForm(choices, { columns, sheets, tables, versioned, report }, changed) {
   /** @param {TextChoice} name */
   const setter = (name) => (/** @type {string} */ value) => {
     choices[name] = value;
     // These options may give the file other columns.
-    if (["format", "separator", "encoding", "headerLine", "columns"].includes(name)) {
+    if (["format", "sheet", "array", "separator", "encoding", "headerLine", "columns"].includes(name)) {
       choices.key = choices.key === "template" ? choices.key : "";
       choices.types.clear();
     }
@@ -172,17 +180,21 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
     };
     return html`<label class="flag"><input type="checkbox" .checked=${choices[name]} @change=${toggle} />${label}</label>`;
   };
+  const workbook = sheets.length > 0 || report?.format === "xlsx";
+  const untyped = workbook ? { "": "As in the workbook", text: "Text" } : { "": "Text" };
   /** @param {string} column */
   const typeOf = (column) =>
     select(
       html`<bdi>${visible(column)}</bdi>`,
-      Object.entries({ "": "Text", number: "Number", date: "Date" }),
+      Object.entries({ ...untyped, number: "Number", date: "Date" }),
       choices.types.get(column) ?? "",
       (type) => (type ? choices.types.set(column, type) : choices.types.delete(column)),
     );
   /** @param {string | number | undefined} what */
   const found = (what) => (what ? `Found: ${what}` : "Recognize");
 
+  /** @type {(sheet: string) => [string, string]} */
+  const named = (sheet) => [sheet, visible(sheet)];
   const keys = {
     ...Object.fromEntries(columns.map((column) => [`column ${column}`, visible(column)])),
     template: "Several columns, or the line",
@@ -190,7 +202,7 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
   };
   const rows = report?.format !== "jsonl";
   const separator = /** @type {Record<string, string>} */ (SEPARATORS)[report?.separator ?? ""];
-  const ofRows = html`${choice(LABELS["--separator"], "separator", SEPARATORS, found(!choices.separator ? separator : ""))}
+  const ofRows = html`${workbook ? nothing : choice(LABELS["--separator"], "separator", SEPARATORS, found(!choices.separator ? separator : ""))}
     ${text(LABELS["--header-line"], "headerLine", found(report?.header_line))}
     ${select(LABELS["--skip-footer"], FOOTERS, choices.footer, setter("footer"))}`;
   const types = html`<fieldset>
@@ -206,10 +218,12 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
 
   return html`<form class="import" @change=${changed} @submit=${(/** @type {Event} */ event) => event.preventDefault()}>
     <div class="choices wide">
+      ${sheets.length > 1 ? select(LABELS["--sheet"], [["", "Choose one"], ...sheets.map(named)], choices.sheet, setter("sheet")) : nothing}
       ${text("Table", "table", "", tables)} ${choice(LABELS["--key"], "key", keys, "Recognize")}
       ${choices.key === "template" ? text(LABELS["--key-template"], "template", "{year}/{id}") : nothing}
       ${choice(LABELS["--format"], "format", FORMATS, found(report && !choices.format ? FORMATS[report.format] : ""))}
-      ${text(LABELS["--encoding"], "encoding", found(report?.encoding), ENCODINGS)} ${rows ? ofRows : nothing}
+      ${workbook || (report && rows) ? nothing : text(LABELS["--array"], "array", "None")}
+      ${workbook ? nothing : text(LABELS["--encoding"], "encoding", found(report?.encoding), ENCODINGS)} ${rows ? ofRows : nothing}
     </div>
     ${choices.key === "template" ? html`<p class="soft">Put columns in braces, such as {year}/{id}. {#line} is the number of the line.</p>` : nothing}
     ${rows && columns.length > 0 && choices.key !== "export" ? types : nothing}
@@ -220,7 +234,7 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
         ${rows ? text(LABELS["--columns"], "columns", "id,text,amount") : nothing}
       </div>
       <div class="row flags">
-        ${rows ? html`${flag(LABELS["--pad"], "pad")} ${flag(LABELS["--escapes"], "escapes")}` : nothing}
+        ${rows && !workbook ? html`${flag(LABELS["--pad"], "pad")} ${flag(LABELS["--escapes"], "escapes")}` : nothing}
         ${versioned ? flag("Write unchanged rows again", "rewrite") : nothing}
       </div>
     </details>

@@ -19,7 +19,7 @@ import { counted, digits, sentence } from "./text.js";
 /**
  * @typedef {object} Report
  * @property {boolean} dry_run
- * @property {"csv" | "tsv" | "jsonl"} format
+ * @property {"csv" | "tsv" | "jsonl" | "xlsx"} format
  * @property {string} encoding
  * @property {string} [separator]
  * @property {number} [header_line]
@@ -29,6 +29,9 @@ import { counted, digits, sentence } from "./text.js";
  * @property {number} imported
  * @property {number} existing
  * @property {number} failed
+ * @property {number} expired
+ * @property {number} [repeated_keys]
+ * @property {number} [replacing]
  * @property {string[]} not_checked
  */
 
@@ -83,6 +86,21 @@ const reasons = (lines) =>
     ${lines.map(({ line, reason = "" }) => html`<li><span class="soft">Line ${digits(line)}</span>${stored(sentence(inWords(reason)), 1000)}</li>`)}
   </ul>`;
 
+/**
+ * Warns of the rows that take the place of others in a table with a history.
+ *
+ * @param {Report} report
+ */
+export function replacements({ repeated_keys = 0, replacing = 0, dry_run }) {
+  const rows = (/** @type {number} */ count) => counted(count, "row replaces", "rows replace");
+  const advice = dry_run ? " To keep every row, choose another key." : "";
+  return [
+    repeated_keys > 0 &&
+      `${rows(repeated_keys)} an earlier row of this file that has the same key. Lists and sums have only the last one.${advice}`,
+    replacing > 0 && `${rows(replacing)} a record that the table already has. The history keeps the old value.`,
+  ].map((text) => (text ? notice("warn", text) : nothing));
+}
+
 /** @param {string[]} lines the first ones of a file */
 export function headView(lines) {
   const items = lines.map((text, i) => html`<li><span class="soft">Line ${i + 1}</span> ${stored(text, 200)}</li>`);
@@ -108,6 +126,7 @@ export function reportView(report, stale = false) {
         <span class="tag">${counted(report.lines, "row")} read</span>
         <span class="tag">${digits(report.imported)} ${dry_run ? "to write" : "written"}</span>
         ${report.existing > 0 ? html`<span class="tag">${digits(report.existing)} already there</span>` : nothing}
+        ${report.expired > 0 ? html`<span class="tag">${digits(report.expired)} expired</span>` : nothing}
       </span>
     </div>
     ${failed > 0 ? notice("warn", failures) : nothing}

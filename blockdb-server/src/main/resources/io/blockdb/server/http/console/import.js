@@ -2,7 +2,7 @@
 
 import { OutcomeUnknownError, RefusedError } from "./client/index.js";
 import { inWords, isIdentifier, newChoices, optionsForm, queryOf } from "./import-options.js";
-import { fieldsOf, headView, reportView } from "./import-report.js";
+import { fieldsOf, headView, replacements, reportView } from "./import-report.js";
 import { keyed } from "./lit/directives/keyed.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";
@@ -21,11 +21,15 @@ const FILE_MEGABYTES = 8;
 const TIMEOUT = 300_000;
 const HEAD_BYTES = 8192;
 const HEAD_LINES = 12;
+/** Each guess of the key takes a dry run. */
+const GUESSES_MAX = 4;
 
 /** A chosen file, and what the server says about it. */
 class Job {
   /** The columns or fields that the last dry run has found. @type {string[]} */
   columns = [];
+  /** The sheets of a workbook that has several. @type {string[]} */
+  sheets = [];
   /** @type {Report | undefined} */
   report;
   problem = "";
@@ -81,6 +85,9 @@ class Job {
       if (error instanceof RefusedError && error.status === 401) {
         this.page.reload();
       }
+      if (error instanceof RefusedError && error.sheets) {
+        this.sheets = error.sheets;
+      }
       // The client cannot know that a dry run writes nothing.
       const failure = error instanceof OutcomeUnknownError ? error.cause : error;
       const head = await this.#firstLines();
@@ -95,6 +102,7 @@ class Job {
 
   /**
    * A file with the columns key and value names its keys itself. Otherwise a column such as id is likely, or the first one.
+   * A column that repeats is never chosen, because its rows would replace each other.
    *
    * @param {AbortSignal} signal
    */
@@ -106,8 +114,13 @@ class Job {
       return "export";
     }
     this.#learnColumns(await dryRun("template"));
-    const column = this.columns.find(isIdentifier) ?? this.columns[0];
-    return column === undefined ? "template" : `column ${column}`;
+    const likely = new Set([...this.columns.filter(isIdentifier).slice(0, GUESSES_MAX), ...this.columns.slice(0, 1)]);
+    for (const column of likely) {
+      if (!(await dryRun(`column ${column}`)).repeated_keys) {
+        return `column ${column}`;
+      }
+    }
+    return "template";
   }
 
   async #firstLines() {
@@ -201,7 +214,7 @@ function dropZone(job, choose, busy) {
       job
         ? html`<strong>${stored(job.name)}</strong>`
         : html`${icon("up")}<strong>Drop a file here</strong>
-            <span class="soft">CSV, TSV or JSON, up to ${FILE_MEGABYTES} MB. Save a spreadsheet as CSV first.</span>`
+            <span class="soft">Excel (.xlsx), CSV, TSV or JSON, up to ${FILE_MEGABYTES} MB.</span>`
     }
     <label class="button">${job ? "Choose another file" : "Choose a file"}<input type="file" @change=${chosen} /></label>
   </section>`;
@@ -214,6 +227,7 @@ function dropZone(job, choose, busy) {
  */
 function jobView(job, tables, createVersioned) {
   const { page, report, choices } = job;
+  const table = tables.find(({ name }) => name === choices.table);
   if (report && !report.dry_run) {
     const shown = report.rows.find((row) => row.table)?.table ?? choices.table;
     const link = page.user.sees(shown)
@@ -222,9 +236,8 @@ function jobView(job, tables, createVersioned) {
     return html`<div role="status">
         ${notice("good", html`${counted(report.imported, "record was", "records were")} written.${link}`)}
       </div>
-      ${reportView(report)}`;
+      ${table?.policy === "versioned" ? replacements(report) : nothing}${reportView(report)}`;
   }
-  const table = tables.find(({ name }) => name === choices.table);
   const writable = tables.filter(({ name }) => page.user.writes(name)).map(({ name }) => name);
   const versioned = table?.policy === "versioned" && page.user.reads(table.name);
   const rule =
@@ -233,15 +246,15 @@ function jobView(job, tables, createVersioned) {
       : `This table ${table ? "is" : "is new, and will be"} write-once. Its records can never be corrected.`;
   return html`<section class="card">
       <h2>How to read the file</h2>
-      ${optionsForm(choices, { columns: job.columns, tables: writable, report, versioned }, () => job.check())}
+      ${optionsForm(choices, { columns: job.columns, sheets: job.sheets, tables: writable, report, versioned }, () => job.check())}
     </section>
     <div role="status" class="outcome" aria-busy=${Boolean(job.checking)}>
-      ${job.problem ? notice("bad", job.problem) : report ? nothing : notice("info", "The server is reading the file.", "dots")}
+      ${job.problem ? problemView(job) : report ? nothing : notice("info", "The server is reading the file.", "dots")}
     </div>
     ${job.problem ? headView(job.head) : nothing}
     ${
       report
-        ? html`${reportView(report, Boolean(job.checking))}
+        ? html`${table?.policy === "versioned" ? replacements(report) : nothing}${reportView(report, Boolean(job.checking))}
             <section class="card title decision">
               <span>${rule}</span>
               <span class="row">
@@ -252,6 +265,12 @@ function jobView(job, tables, createVersioned) {
         : nothing
     }`;
 }
+
+/** @param {Job} job */
+const problemView = ({ sheets, choices, problem }) =>
+  sheets.length > 1 && !choices.sheet
+    ? notice("info", `The workbook has ${sheets.length} sheets. Choose the one to import.`)
+    : notice("bad", problem);
 
 /**
  * @param {Job} job

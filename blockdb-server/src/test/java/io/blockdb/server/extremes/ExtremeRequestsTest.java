@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.Main;
@@ -11,6 +12,7 @@ import io.blockdb.server.extremes.Extremes.Dimension;
 import io.blockdb.server.extremes.Face.Outcome;
 import io.blockdb.server.extremes.Face.Verdict;
 import io.blockdb.server.grpc.GrpcClient;
+import io.blockdb.server.http.RunningServer;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Seed;
@@ -18,6 +20,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +31,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,11 +46,14 @@ import org.junit.jupiter.api.io.TempDir;
 final class ExtremeRequestsTest {
     private static final int REQUESTS_OF_A_DATABASE = 150;
     private static final int CLIENTS = 16;
-    private static final int REPEATS = 10;
-
-    /** Half of the requests go to the operations that take or return the most. */
     private static final String HEAVY =
             "(?i).*(put|batch|ingest.*|import|find|scan|write|transact|history.*|mset|mget)";
+    private static final Pattern NO_MEMORY_HELD =
+            Pattern.compile("(?m)^blockdb_client_memory_bytes(\\{.*})? 0(\\.0)?$");
+
+    /** Most requests go to the operations that take or return the most, and to those that read files. */
+    private static final List<String> CHOICES =
+            List.of(".*", ".*", ".*", HEAVY, HEAVY, "(?i).*(import|ingest.*|batch|mset)");
 
     private final ExecutorService clients = Executors.newCachedThreadPool();
     private final Map<String, Integer> done = new TreeMap<>();
@@ -54,6 +61,7 @@ final class ExtremeRequestsTest {
     private Process server;
     private int port;
     private int redisPort;
+    private int sent;
 
     @Test
     void theServerOutlivesThem(@TempDir Path temp) throws Exception {
@@ -73,7 +81,7 @@ final class ExtremeRequestsTest {
                 server.destroyForcibly().waitFor();
             }
         }
-        System.out.println("Carried out: " + done);
+        System.out.println("Sent " + sent + " requests. Carried out: " + done);
         assertFalse(done.isEmpty(), "the server has refused every request");
     }
 
@@ -86,9 +94,9 @@ final class ExtremeRequestsTest {
             for (int i = 0; i < REQUESTS_OF_A_DATABASE && (i == 0 || System.nanoTime() < end); i++) {
                 Extremes extremes = new Extremes(random.nextLong());
                 Face face = extremes.oneOf(faces);
-                boolean heavy = extremes.random.nextBoolean();
+                String choice = extremes.oneOf(CHOICES);
                 String operation = extremes.oneOf(face.operations().stream()
-                        .filter(each -> !heavy || each.matches(HEAVY))
+                        .filter(each -> each.matches(choice))
                         .toList());
                 send(operation, extremes, face.request(operation, extremes));
             }
@@ -161,9 +169,8 @@ final class ExtremeRequestsTest {
         for (Future<Outcome> each : running) {
             outcome = checked(what, each::get);
         }
-        // Now the request is alone. The memory of those before it comes back a moment after their answers.
-        for (int i = 0; i < REPEATS && outcome.verdict() == Verdict.BUSY; i++) {
-            Thread.sleep(1_000L * i);
+        if (outcome.verdict() == Verdict.BUSY) {
+            awaitIdle(what);
             outcome = checked(what, request);
         }
         System.out.println(": " + outcome.verdict()
@@ -176,8 +183,23 @@ final class ExtremeRequestsTest {
         }
     }
 
+    /** Waits until the server holds no memory for clients. Then it has no reason to say "later". */
+    private void awaitIdle(String what) {
+        assertTimeoutPreemptively(
+                Duration.ofMillis(Face.PATIENCE_MILLIS),
+                () -> {
+                    while (!NO_MEMORY_HELD
+                            .matcher(RunningServer.at(port).get("/metrics").body())
+                            .find()) {
+                        Thread.sleep(Face.PAUSE_MILLIS);
+                    }
+                },
+                () -> "the server does not release its memory after " + what + log());
+    }
+
     private Outcome checked(String what, Callable<Outcome> request) throws Exception {
         Outcome outcome = request.call();
+        sent++;
         assertTrue(server.isAlive(), () -> what + " has ended the server" + log());
         assertNotEquals(Verdict.BROKEN, outcome.verdict(), () -> what + ": " + outcome.text() + log());
         return outcome;

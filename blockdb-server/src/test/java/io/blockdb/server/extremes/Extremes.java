@@ -1,5 +1,9 @@
 package io.blockdb.server.extremes;
 
+import io.blockdb.testing.Workbooks;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
@@ -91,12 +95,15 @@ final class Extremes {
                 + inside + "}".repeat(depth);
     }
 
-    /** JSON lines or an array. */
-    String events() {
+    /** JSON lines, an array, or envelopes with the array {@code Records}. */
+    String events(boolean enveloped) {
         int count = count(oneOf(List.of(100, 50_000)));
         int room = Math.min(VALUE_MAX, BATCH_MAX / count);
         String same = object(room);
         IntFunction<String> event = i -> is(Dimension.REPEATED) ? same : object(room);
+        if (enveloped) {
+            return "{\"Records\":[" + joined(count, oneOf(List.of(",", "]}\n{\"Records\":[")), event) + "]}";
+        }
         return random.nextBoolean() ? joined(count, "\n", event) : "[" + joined(count, ",", event) + "]";
     }
 
@@ -109,6 +116,29 @@ final class Extremes {
                 ? "r"
                 : Long.toHexString(random.nextLong()).substring(0, 4) + "r";
         return "id," + joined(columns, ",", i -> "c" + i) + "\n" + joined(rows, "\n", i -> start + i + cells);
+    }
+
+    /** A workbook with many rows, columns, sheets or formats, with long or repeated strings, or with rows far apart. */
+    byte[] workbook() throws IOException {
+        int columns = count(oneOf(List.of(2, 2_000)));
+        int rows = count(Math.min(99_000, BATCH_MAX / 16 / columns));
+        int strings = is(Dimension.REPEATED) ? 1 : Math.min(rows * columns, 100_000);
+        int room = Math.min(32_000, Math.min(240_000, BATCH_MAX / rows) / columns);
+        int step = is(Dimension.DEEP) ? Math.max(1, Math.min(1_000_000, BATCH_MAX / 4 / columns) / rows) : 1;
+        List<String> formats = Collections.nCopies(count(20_000), oneOf(List.of("0.00", "00000", "yyyy-mm-dd")));
+        IntFunction<String> cell = i -> i % 3 == 2
+                ? Workbooks.number(Integer.toString(i), 1 + i % formats.size())
+                : "<c t='s'><v>" + i % strings + "</v></c>";
+        String start = Integer.toHexString(random.nextInt(1 << 16)) + "r";
+        String[] sheets = new String[count(500)];
+        Arrays.fill(sheets, "");
+        sheets[0] = Workbooks.row(Workbooks.text("id"), joined(columns, "", i -> Workbooks.text("c" + i)))
+                + joined(
+                        rows,
+                        "",
+                        row -> "<row r='" + (2 + row * step) + "'>" + Workbooks.text(start + row)
+                                + joined(columns, "", i -> cell.apply(row * columns + i)) + "</row>");
+        return Workbooks.of(joined(strings, "", i -> "<si><t>" + fresh(room) + "</t></si>"), formats, sheets);
     }
 
     private String path(int number) {

@@ -106,15 +106,23 @@ final class HttpFace implements Face {
     private byte[] body(String template, JsonNode operation, Extremes extremes, Map<String, String> arguments)
             throws IOException {
         if (template.endsWith("/import") || template.contains("/ingest/")) {
-            boolean csv = template.endsWith("/import") && extremes.random.nextBoolean();
+            String format = template.endsWith("/import") ? extremes.oneOf(List.of("csv", "jsonl", "xlsx")) : "jsonl";
             arguments.put("key", "id");
             arguments.remove("value");
             if (template.endsWith("/import")) {
-                arguments.putAll(Map.of("format", csv ? "csv" : "jsonl", "skip_failed", "true"));
+                arguments.putAll(Map.of("format", format, "skip_failed", "true"));
             } else {
                 arguments.put("refused", "refused");
             }
-            byte[] text = (csv ? extremes.csv() : extremes.events()).getBytes(UTF_8);
+            if (format.equals("xlsx")) {
+                arguments.put("sheet", "1");
+                return extremes.workbook();
+            }
+            boolean enveloped = format.equals("jsonl") && extremes.random.nextBoolean();
+            if (enveloped) {
+                arguments.put("array", "Records");
+            }
+            byte[] text = (format.equals("csv") ? extremes.csv() : extremes.events(enveloped)).getBytes(UTF_8);
             return extremes.random.nextInt(4) == 0 ? gzip(text) : text;
         }
         JsonNode schema = resolved(operation.path("requestBody")).at("/content/application~1json/schema");

@@ -107,6 +107,34 @@ final class ContinuousRestoreTest {
     }
 
     @Test
+    void aSalvageListsWhatIsLost() throws IOException {
+        db.put(PEOPLE, "ann".getBytes(UTF_8), KEY);
+        writer(url).copy();
+        s3.lose(
+                name,
+                "our db+1/"
+                        + Buckets.open(url, S3Server.VARIABLES)
+                                .list("values/0/", "", 2)
+                                .get(1));
+        assertHas(run(1, "restore", url), "the object is missing", "--salvage");
+        assertHas(run(2, "restore", url, "--drop-unsigned"), "needs --key");
+        assertHas(
+                run(
+                        1,
+                        "restore",
+                        url,
+                        "--drop-unsigned",
+                        "--key",
+                        db.keys().get(0).key().toString()),
+                "--salvage");
+        assertHas(run(0, "restore", url, "--salvage"), "Left out 0 entries, lost 1 value", "LOST.jsonl", "read-only");
+        assertHas(Files.readString(cli.directory().resolve("LOST.jsonl")), "\"table\":\"people\",\"key\":\"ann\"");
+        assertHas(run(0, "get", "key"), "first");
+        assertHas(run(0, "erase", "--list"), "lost");
+        run(0, "verify");
+    }
+
+    @Test
     void thePastIsReadOnlyUntilTheUserAcceptsTheFork() throws IOException {
         assertHas(run(2, "restore", url, "--at", "99"), "its newest is 4");
         assertHas(

@@ -76,6 +76,14 @@ final class ServerLauncherIT {
     }
 
     @Test
+    void saysWhenItStopsWithoutItsLastUpload() throws Exception {
+        Path bucket = Files.createDirectory(temp.resolve("bucket"));
+        Files.writeString(bucket.resolve("photo"), "no backup");
+        assertEquals(3, start("--backup-url", bucket.toString()).end(SIGTERM));
+        assertTrue(Files.readString(temp.resolve("err")).contains("the last upload has not succeeded"));
+    }
+
+    @Test
     void keepsWritesWhenItIsStopped() throws Exception {
         Running first = start();
         assertEquals("Data directory: " + temp.resolve("db"), line(first, "Data directory:"));

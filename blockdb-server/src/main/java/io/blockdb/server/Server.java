@@ -134,6 +134,11 @@ public final class Server implements AutoCloseable {
         }
     }
 
+    /** As {@code BackupTask.lacksLastWrites}. */
+    boolean backupLacksLastWrites() {
+        return instance.backup().lacksLastWrites();
+    }
+
     private synchronized void serveAgain(boolean changed) throws IOException {
         try {
             if (!changed) {

@@ -124,7 +124,8 @@ final class ServerCommand {
             out.println("Settings: " + (loaded.file() == null ? "no file" : loaded.file()));
             out.println("Data directory: "
                     + config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().normalize());
-            try (Server server = Server.listen(config)) {
+            Server server = Server.listen(config);
+            try (server) {
                 sighupHandler.setAction(new ConfigReloader(reader, loaded, logs, server)::run);
                 if (server.awaitOpen(stop, reason -> out.println("Not serving yet: " + reason))) {
                     facts(config, server, certificates);
@@ -135,6 +136,12 @@ final class ServerCommand {
                 }
             }
             out.println("Stopped");
+            if (server.backupLacksLastWrites()) {
+                err.println(
+                        "Error: the last upload has not succeeded, so the continuous backup may lack the last writes."
+                                + " Keep the data directory. The log has the reason");
+                return ServerExitCode.COULD_NOT;
+            }
             return ServerExitCode.DONE;
         } catch (IOException | RuntimeException e) {
             return failed(e, config);

@@ -93,6 +93,7 @@ class ArchitectureTest {
                     List.of(
                             JSON_NAMES,
                             "org.bouncycastle.math.ec.rfc8032",
+                            "io.blockdb.db.copies",
                             "io.blockdb.ledger",
                             "io.blockdb.raft..",
                             "io.blockdb.shards")),

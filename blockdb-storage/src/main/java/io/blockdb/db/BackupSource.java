@@ -16,7 +16,7 @@ public interface BackupSource {
      * What proves the blocks of a backup.
      *
      * @param note a checkpoint that covers no other blocks, or null
-     * @param notSigned why it does not cover all of them; empty if it does
+     * @param notSigned why it does not cover all of them, or lacks signatures; else empty
      */
     record Signed(@Nullable String note, String notSigned) {}
 

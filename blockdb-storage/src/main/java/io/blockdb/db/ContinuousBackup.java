@@ -2,16 +2,20 @@ package io.blockdb.db;
 
 import io.blockdb.base.Internal;
 import io.blockdb.bucket.Bucket;
+import io.blockdb.db.copies.BackupHost;
 import io.blockdb.db.copies.BucketAudit;
+import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketObjects;
+import io.blockdb.db.copies.BucketPolicy;
 import io.blockdb.db.copies.BucketRestore;
 import io.blockdb.db.copies.BucketWriter;
-import io.blockdb.db.copies.TimeStampCopier;
+import io.blockdb.db.copies.SourceLedgers;
 import io.blockdb.proof.CheckpointVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,14 +25,15 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@link BackupRefusedException} says that the bucket cannot take this backup, or fails a check. After any other
  * failure, call again.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: one thread at a time, and a second one for {@link #maintenance}.
  *
  * @hidden
  */
 @Internal
 public final class ContinuousBackup {
+    private final BucketObjects objects;
     private final BucketWriter writer;
-    private final TimeStampCopier stamps;
+    private final BucketMaintenance maintenance;
 
     /**
      * Sends nothing yet.
@@ -37,12 +42,40 @@ public final class ContinuousBackup {
      * @param shards one for each ledger
      */
     public ContinuousBackup(Bucket bucket, Duration lock, List<BackupShard> shards, BackupSource.Cuts cuts) {
-        this.writer = new BucketWriter(new BucketObjects(bucket, lock), shards, cuts);
-        this.stamps = new TimeStampCopier(bucket, lock);
+        this(bucket, BucketPolicy.of(lock), () -> "an embedded database", shards, cuts);
+    }
+
+    /** Likewise, for a writer that has a name of its own. */
+    public ContinuousBackup(
+            Bucket bucket, BucketPolicy policy, BackupHost host, List<BackupShard> shards, BackupSource.Cuts cuts) {
+        this.objects = BucketObjects.forWriting(bucket);
+        SourceLedgers ledgers = new SourceLedgers(shards, cuts, bucket.url());
+        this.writer = new BucketWriter(objects, ledgers, policy, host);
+        this.maintenance = new BucketMaintenance(objects, ledgers, writer, policy, host);
+    }
+
+    /** Packs, repairs and erases beside {@link #copy}. It does nothing before the first copy, or after {@link #forget}. */
+    public BucketMaintenance maintenance() {
+        return maintenance;
+    }
+
+    /** Once a minute, shows other writers that this one is alive, and looks for the newest restore point. */
+    public void watch() throws IOException {
+        writer.watch();
+    }
+
+    /** As {@link #isIn}. */
+    public boolean exists() throws IOException {
+        return objects.isBackup();
+    }
+
+    /** Lets another writer begin at once. */
+    public void release() throws IOException {
+        writer.release();
     }
 
     /**
-     * Takes a cut, and copies what the bucket lacks of it. After the first call it sends nothing if nothing is new.
+     * Takes a cut, and copies what the bucket lacks of it. If nothing is new, it does only what {@link #watch} does.
      *
      * @return whether the cut can be restored. If not, a value was erased after it, and a later cut is needed
      */
@@ -52,12 +85,15 @@ public final class ContinuousBackup {
 
     /** Removes from the bucket the values whose erasures {@link #copy} has copied. */
     public void erase() throws IOException {
-        writer.erase();
+        boolean more = true;
+        while (more) {
+            more = maintenance.erase(true);
+        }
     }
 
     /** Copies the new time stamps of a server's data directory. Call it only after {@link #copy} has succeeded. */
     public void copyStamps(Bucket dataDirectory) throws IOException {
-        stamps.copyAll(dataDirectory);
+        maintenance.copyFiles(dataDirectory);
     }
 
     /** How many values {@link #erase} has yet to remove. */
@@ -82,18 +118,25 @@ public final class ContinuousBackup {
 
     /** Whether a bucket has a continuous backup. */
     public static boolean isIn(Bucket bucket) throws IOException {
-        return new BucketObjects(bucket, Duration.ZERO).isMarked();
+        return BucketObjects.forWriting(bucket).isBackup();
     }
 
     /**
      * Reads and checks the whole backup.
      *
      * @param trusted a verifier for each ledger; or none, to trust the keys that the ledgers name
-     * @param progress counts objects
+     * @param progress counts uploads
      */
     public static BucketReport verify(Bucket bucket, List<CheckpointVerifier> trusted, CopyProgress progress)
             throws IOException {
-        return new BucketAudit(new BucketObjects(bucket, Duration.ZERO), trusted, progress).verify();
+        return verify(bucket, trusted, progress, note -> {});
+    }
+
+    /** @param notes is told when the bucket is unavailable, and the check waits for it */
+    public static BucketReport verify(
+            Bucket bucket, List<CheckpointVerifier> trusted, CopyProgress progress, Consumer<String> notes)
+            throws IOException {
+        return new BucketAudit(BucketObjects.forReading(bucket, notes), trusted, false, progress).verify();
     }
 
     /**
@@ -112,9 +155,27 @@ public final class ContinuousBackup {
             @Nullable Long time,
             CopyProgress progress)
             throws IOException {
-        BucketObjects objects = new BucketObjects(bucket, Duration.ZERO);
-        return new BucketRestore(objects, directory, options, ContinuousBackup::openOnce)
-                .run(new BucketAudit(objects, trusted, progress), height, time);
+        RestoreRequest request = new RestoreRequest(trusted, height, time, RestoreRequest.Mode.STRICT);
+        return restore(bucket, directory, options, request, progress, note -> {})
+                .report();
+    }
+
+    /** @param notes is told when the bucket is unavailable, and the restore waits for it */
+    public static RestoreResult restore(
+            Bucket bucket,
+            Path directory,
+            Options options,
+            RestoreRequest request,
+            CopyProgress progress,
+            Consumer<String> notes)
+            throws IOException {
+        return new BucketRestore(
+                        BucketObjects.forReading(bucket, notes),
+                        request,
+                        directory,
+                        options,
+                        ContinuousBackup::openOnce)
+                .run(progress);
     }
 
     private static BucketRestore.ShardState openOnce(Path directory, Options options) throws IOException {

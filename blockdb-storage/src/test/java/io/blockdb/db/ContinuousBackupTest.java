@@ -410,7 +410,7 @@ class ContinuousBackupTest {
             writer(disk, db).copy();
         }
         List<Path> objects = new ArrayList<>(files(disk, BUCKET));
-        objects.remove(BUCKET.resolve("CONTINUOUS"));
+        objects.removeIf(object -> object.endsWith("CONTINUOUS") || object.startsWith(BUCKET.resolve("values/writer")));
         assertEquals(6, objects.size());
         for (Path object : objects) {
             MemoryFileSystem files = disk.processCrashClone();

@@ -55,6 +55,6 @@ record BackupLocation(String text, Path directory) {
     }
 
     static CopyProgress progress(ProgressBar bar) {
-        return (done, total) -> bar.showWithTimeLeft(done, total, CountFormat.format(done, "object"));
+        return (done, total) -> bar.showWithTimeLeft(done, total, CountFormat.format(done, "upload"));
     }
 }

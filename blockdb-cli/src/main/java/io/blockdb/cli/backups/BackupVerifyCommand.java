@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         description = "Check a continuous backup without restoring it.",
         footer = {
             "",
-            "Reads all objects, and checks the hash chain, the digest of every value, every restore point, and the",
+            "Reads what a restore reads, and checks the hash chain, every value, the restore points, and the",
             "newest signed checkpoint. It needs only the right to read and list, and writes nothing. --key says",
             "whose signatures count; with shards, give the keys of every shard. Credentials come from",
             "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials.",
@@ -78,7 +78,7 @@ final class BackupVerifyCommand extends BaseCommand {
         Bucket bucket = place.bucket(session());
         BucketReport report;
         try (ProgressBar bar = new ProgressBar(session(), "Verifying")) {
-            report = ContinuousBackup.verify(bucket, keys.verifiers(), BackupLocation.progress(bar));
+            report = ContinuousBackup.verify(bucket, keys.verifiers(), BackupLocation.progress(bar), messages()::note);
         }
         if (format == OutputFormat.JSON) {
             printJson(bucket, report);

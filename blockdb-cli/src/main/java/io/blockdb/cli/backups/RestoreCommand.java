@@ -14,6 +14,8 @@ import io.blockdb.db.CopyProgress;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Restore;
 import io.blockdb.db.RestoreReport;
+import io.blockdb.db.RestoreRequest;
+import io.blockdb.db.RestoreResult;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
@@ -49,6 +51,8 @@ import picocli.CommandLine.Parameters;
             "",
             "A continuous backup is named as in [backup] url of the server. With --at the new database is",
             "read-only, because a write would fork the ledger. Values that were erased later stay erased.",
+            "An interrupted restore continues when you run it again. --salvage and --drop-unsigned list what they",
+            "leave out in LOST.jsonl of the new database.",
             "",
             "Examples:",
             "  blockdb-cli -d ./noon restore s3://books/blockdb --at 2026-06-30T12:00:00Z",
@@ -67,8 +71,13 @@ public final class RestoreCommand extends BaseCommand {
             Column.flag("with_keys", ""));
 
     /** What a continuous backup adds to {@link #COLUMNS}. */
-    private static final List<Column> OF_CONTINUOUS =
-            List.of(Column.time("newest_block", ""), Column.flag("read_only", ""), Column.number("later_erasures", ""));
+    private static final List<Column> OF_CONTINUOUS = List.of(
+            Column.time("newest_block", ""),
+            Column.flag("read_only", ""),
+            Column.number("later_erasures", ""),
+            Column.number("lost_entries", ""),
+            Column.number("lost_values", ""),
+            Column.number("damaged_objects", ""));
 
     @Parameters(index = "0", paramLabel = "BACKUP", description = "The directory of the backup, or s3://BUCKET/PREFIX.")
     private Path backup;
@@ -84,6 +93,14 @@ public final class RestoreCommand extends BaseCommand {
             names = "--detached",
             description = "Make a copy for a trial. Its server contacts no member, bucket, anchor or signer.")
     private boolean detached;
+
+    @Option(names = "--salvage", description = "Restore what can be proved of a damaged continuous backup.")
+    private boolean salvage;
+
+    @Option(
+            names = "--drop-unsigned",
+            description = "Leave out the newest blocks of a continuous backup if --key has not signed them.")
+    private boolean dropUnsigned;
 
     @Mixin
     private BackupKeys keys;
@@ -104,6 +121,9 @@ public final class RestoreCommand extends BaseCommand {
         Path directory = root().directory();
         if (place.isContinuous(session())) {
             restoreContinuous(place, directory, format);
+        } else if (salvage || dropUnsigned) {
+            throw new UsageException(
+                    "--salvage and --drop-unsigned need a continuous backup. For a damaged copy, use 'verify --repair'");
         } else if (at != null) {
             throw new UsageException("--at needs a continuous backup. To read the past of this one, use --at with"
                     + " 'get', 'scan' or 'export'");
@@ -144,27 +164,57 @@ public final class RestoreCommand extends BaseCommand {
         if (place.overlaps(directory)) {
             throw new UsageException("the restored database needs its own directory, outside the backup");
         }
-        BucketReport report;
+        RestoreRequest request = new RestoreRequest(
+                keys.verifiers(),
+                until == null || until.isTime() ? null : until.moment(),
+                until != null && until.isTime() ? until.moment() : null,
+                mode());
+        RestoreResult result;
         try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
-            report = ContinuousBackup.restore(
+            result = ContinuousBackup.restore(
                     place.bucket(session()),
                     directory,
                     root().options(),
-                    keys.verifiers(),
-                    until == null || until.isTime() ? null : until.moment(),
-                    until != null && until.isTime() ? until.moment() : null,
-                    BackupLocation.progress(bar));
+                    request,
+                    BackupLocation.progress(bar),
+                    messages()::note);
+        } catch (IOException e) {
+            UnfinishedCopy.report(e, directory.resolveSibling(directory.getFileName() + ".restoring"), messages());
+            throw e;
         }
-        print(report.ledgers(), directory, format, report);
+        print(result.report().ledgers(), directory, format, result);
+        printNotes(result, directory);
+    }
+
+    private RestoreRequest.Mode mode() {
+        if (dropUnsigned && keys.verifiers().isEmpty()) {
+            throw new UsageException("--drop-unsigned needs --key: it says whose signatures count");
+        }
+        return salvage
+                ? RestoreRequest.Mode.SALVAGE
+                : dropUnsigned ? RestoreRequest.Mode.DROP_UNSIGNED : RestoreRequest.Mode.STRICT;
+    }
+
+    private void printNotes(RestoreResult result, Path directory) {
+        BucketReport report = result.report();
+        if (result.lostValues() > 0) {
+            messages()
+                    .note(
+                            "lost values count as erased. If passwords or tokens are among them, set new ones with 'auth'");
+        }
         if (report.laterErasures() > 0) {
             messages()
                     .note("values that were erased later stay erased: new blocks at the end repeat "
                             + CountFormat.format(report.laterErasures(), "erasure"));
         }
         String newest = "the newest restored block is of " + TimeText.of(report.time());
-        if (report.blocksLeftOut() > 0) {
+        if (result.isReadOnly()) {
             messages()
-                    .note(newest + ", and the backup has " + CountFormat.format(report.blocksLeftOut(), "later block")
+                    .note(newest
+                            + (report.blocksLeftOut() > 0
+                                    ? ", and the backup has "
+                                            + CountFormat.format(report.blocksLeftOut(), "later block")
+                                    : ", and new blocks record the lost values")
                             + ". So the database is read-only. To write to it, which forks the ledger, delete "
                             + Text.printable(directory.resolve("PAST").toString()));
         } else {
@@ -173,14 +223,19 @@ public final class RestoreCommand extends BaseCommand {
                             newest + ". If the original wrote later ones, a write here forks the ledger: their"
                                     + " receipts, anchors and witnesses will contradict it. Make sure that the original has stopped");
         }
-        if (report.blocksLeftOut() > 0 || report.unfinished()) {
+        if (report.unfinished()) {
+            messages()
+                    .note(
+                            "the backup has blocks after its newest restore point. If no server is writing them now, --salvage takes or lists them");
+        }
+        if (result.isReadOnly() || report.unfinished()) {
             messages().note("a server on this directory cannot continue the backup: give it another prefix");
         }
     }
 
     /** @param continuous null unless it was a continuous backup */
     private void print(
-            List<RestoreReport> reports, Path directory, OutputFormat format, @Nullable BucketReport continuous)
+            List<RestoreReport> reports, Path directory, OutputFormat format, @Nullable RestoreResult continuous)
             throws IOException {
         IntFunction<Path> places = shard -> shard == 0 ? directory : directory.resolve("shards/" + shard);
         if (format == OutputFormat.JSON) {
@@ -188,6 +243,16 @@ public final class RestoreCommand extends BaseCommand {
         } else {
             for (int shard = 0; shard < reports.size(); shard++) {
                 print(reports.get(shard), places.apply(shard));
+            }
+            if (continuous != null
+                    && continuous.lostEntries() + continuous.lostValues() + continuous.damagedObjects() > 0) {
+                out().line("Left out %s, lost %s, and found %s. %s lists them"
+                        .formatted(
+                                CountFormat.format(continuous.lostEntries(), "entry"),
+                                CountFormat.format(continuous.lostValues(), "value"),
+                                CountFormat.format(continuous.damagedObjects(), "missing or damaged object"),
+                                Text.printable(
+                                        directory.resolve(RestoreResult.LOST).toString())));
             }
         }
         BackupKeys.notes(reports).forEach(messages()::note);
@@ -205,7 +270,7 @@ public final class RestoreCommand extends BaseCommand {
         }
     }
 
-    private void printJson(List<RestoreReport> reports, IntFunction<Path> places, @Nullable BucketReport continuous)
+    private void printJson(List<RestoreReport> reports, IntFunction<Path> places, @Nullable RestoreResult continuous)
             throws IOException {
         List<Column> columns = new ArrayList<>(COLUMNS);
         List<Object> cells = new ArrayList<>(cells(reports.get(0), places.apply(0)));
@@ -218,7 +283,13 @@ public final class RestoreCommand extends BaseCommand {
         }
         if (continuous != null) {
             columns.addAll(OF_CONTINUOUS);
-            cells.addAll(List.of(continuous.time(), continuous.blocksLeftOut() > 0, continuous.laterErasures()));
+            cells.addAll(List.of(
+                    continuous.report().time(),
+                    continuous.isReadOnly(),
+                    continuous.report().laterErasures(),
+                    continuous.lostEntries(),
+                    continuous.lostValues(),
+                    continuous.damagedObjects()));
         }
         try (Rows rows = Rows.object(out(), columns, false)) {
             rows.add(cells.toArray());

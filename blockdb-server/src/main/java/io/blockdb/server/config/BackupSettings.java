@@ -36,7 +36,8 @@ public final class BackupSettings {
     public static final Setting<Duration> LOCK = TABLE.declare(
                     "lock", time(Duration.ZERO, Duration.ofDays(36_500)), "0s")
             .help(
-                    "How long nobody can delete a new object (S3 Object Lock), such as \"365d\". Erasable values are never locked.");
+                    "How long nobody can delete a pack (S3 Object Lock), such as \"365d\". The server renews the locks. Objects that",
+                    "a pack will replace are locked for less time, and erasable values never.");
 
     private BackupSettings() {}
 

@@ -3,6 +3,8 @@ package io.blockdb.server.ledgers;
 import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.BlockDb;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.node.Node;
@@ -55,6 +57,19 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts) {
         return db;
     }
 
+    /** Adds the signatures of the other members. Without a majority, the backup gets this one and asks again. */
+    private static BackupSource.Signed cosigned(Node node, BackupSource.Signed own) {
+        String note = own.note();
+        if (note == null || !own.notSigned().isEmpty()) {
+            return own;
+        }
+        try {
+            return new BackupSource.Signed(node.cosigned(Checkpoint.parse(note)).note(), "");
+        } catch (IOException | MalformedException e) {
+            return new BackupSource.Signed(note, String.valueOf(e.getMessage()));
+        }
+    }
+
     private record OwnLedger(Node node) implements BackupShard {
         @Override
         public List<byte[]> syncedFrames(long from, long end) throws IOException {
@@ -63,7 +78,7 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts) {
 
         @Override
         public BackupSource.Signed sign(long blocks) throws IOException {
-            return node.database().shardBackups().sign(blocks);
+            return cosigned(node, node.database().shardBackups().sign(blocks));
         }
     }
 
@@ -99,7 +114,7 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts) {
 
         @Override
         public BackupSource.Signed sign(long blocks) throws IOException {
-            return served().sign(blocks);
+            return cosigned(node, served().sign(blocks));
         }
 
         private BackupShard served() throws IOException {

@@ -15,6 +15,8 @@ import io.blockdb.db.BucketReport;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.Options;
 import io.blockdb.db.RestoreReport;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.Signer;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.RunningServer.Answer;
 import io.blockdb.testing.Directories;
@@ -141,6 +143,53 @@ class ContinuousBackupServerTest {
     }
 
     @Test
+    void aTrialRestoreWaitsAndTheOriginalGoesOn() throws Exception {
+        try (RunningServer original = new RunningServer(root.resolve("data"), settings("20ms"))) {
+            await(
+                    "the first upload ends",
+                    () -> !bucket().list("points/", "", 1).isEmpty());
+            Path copy = root.resolve("trial");
+            ContinuousBackup.restore(bucket(), copy, Options.defaults(), List.of(), null, null, (done, total) -> {});
+            try (RunningServer trial = new RunningServer(copy, settings("20ms"))) {
+                post(trial, "put", "{'key':'trial','value':'only'}");
+                await(
+                        "it says so",
+                        () -> is(trial, "waiting")
+                                && trial.get("/health").field("status").equals("degraded"));
+                assertTrue(trial.get("/health").field("cause").contains("another server writes to"));
+            }
+            post(original, "tables", "{'name':'people','policy':'versioned','erasable':true}");
+            putSecret(original, "first");
+            awaitSecretInBackup();
+            assertTrue(is(original, "active"));
+        }
+    }
+
+    @Test
+    void aStartStopsAtAnEmptyDirectoryAndRepairsALostObject() throws Exception {
+        Path data = root.resolve("data");
+        try (RunningServer server = new RunningServer(data, settings("20ms"))) {
+            post(server, "tables", "{'name':'people','policy':'versioned','erasable':true}");
+            putSecret(server, "first");
+        }
+        Path unmounted = Files.move(directory(), root.resolve("unmounted"));
+        try (RunningServer server = new RunningServer(data, settings("20ms"))) {
+            await("the backup stops", () -> is(server, "stopped"));
+            assertTrue(server.get("/health").body().contains("is empty now"));
+            assertEquals("true", erase(server, "first", 1000).field("backup_pending"));
+        }
+        Files.move(unmounted, directory());
+        bucket().delete("steps/0000000/000/000/000");
+        try (RunningServer server = new RunningServer(data, settings("20ms"))) {
+            await(
+                    "it is repaired",
+                    () -> !bucket().list("packs/", "", 1).isEmpty() && !hasPending(server) && is(server, "active"));
+            assertEquals(1, verify().ledgers().get(0).valuesErased());
+            assertEquals(List.of(), Directories.filesWith(directory(), SECRET));
+        }
+    }
+
+    @Test
     void refusesWrongSettingsWithoutRepeatingASecret() {
         for (Map<String, String> settings : List.of(
                 Map.of("backup.url", "s3://id:hush@books"),
@@ -176,6 +225,7 @@ class ContinuousBackupServerTest {
             await("the erasure reaches the backup", () -> !hasPending(follower));
             assertEquals(List.of(), Directories.filesWith(directory(), SECRET));
             restoreUnderLoad(follower, keys);
+            assertSignedByTwo();
         }
         try (ShardedServers cluster = new ShardedServers(root.resolve("second"), SHARDS, Map.of())) {
             List<String> values = new ArrayList<>();
@@ -187,6 +237,17 @@ class ContinuousBackupServerTest {
             assertTrue(Integer.parseInt(values.get(0)) > 0);
             assertEquals(1, values.stream().distinct().count(), values::toString);
         }
+    }
+
+    private void assertSignedByTwo() throws IOException {
+        List<CheckpointVerifier> majorities = verify().ledgers().stream()
+                .map(ledger -> new CheckpointVerifier(
+                        ledger.keys().stream()
+                                .map(key -> new Signer(List.of(key)))
+                                .toList(),
+                        2))
+                .toList();
+        ContinuousBackup.verify(bucket(), majorities, (done, total) -> {});
     }
 
     private static boolean writeAll(RunningServer server, List<String> keys, int value) throws IOException {

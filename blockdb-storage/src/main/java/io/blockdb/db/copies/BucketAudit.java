@@ -1,5 +1,7 @@
 package io.blockdb.db.copies;
 
+import static io.blockdb.db.copies.BucketFormat.LENGTH_MAX;
+
 import io.blockdb.base.CorruptionException;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.BucketReport;
@@ -7,14 +9,19 @@ import io.blockdb.db.CopyProgress;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.db.copies.BucketFormat.End;
 import io.blockdb.db.copies.BucketFormat.Point;
+import io.blockdb.db.copies.BucketFormat.Shard;
 import io.blockdb.db.copies.BucketFormat.Step;
 import io.blockdb.db.copies.BucketFormat.Values;
 import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,119 +29,247 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread.
  */
-public final class BucketAudit {
+public final class BucketAudit implements BucketScanner.Sink {
     private final BucketObjects objects;
     private final List<CheckpointVerifier> trusted;
+    private final boolean salvage;
     private final CopyProgress progress;
     private final List<BucketLedgerVerifier> ledgers = new ArrayList<>();
+    private final List<CorruptionException> damage = new ArrayList<>();
 
-    /** Takes blocks whose hashes are right. Their checkpoint is checked at the end. */
+    private PackCatalog catalog;
+
+    /** Null only in a salvage that has found none. */
+    private @Nullable Point newest;
+
+    /** The point up to which blocks are proved. Null while {@link #lastProved} looks for it. */
+    private @Nullable Point goal;
+
+    /** What {@link #lastProved} has found so far, and where it must end. */
+    private @Nullable Point best;
+
+    private Predicate<List<End>> earlyEnough = ends -> true;
+    private @Nullable Receiver receiver;
+
     interface Receiver {
+        /** Takes a block whose hashes are right. Its checkpoint is checked at the end. */
         void take(int shard, LedgerBlock block, Values values) throws IOException;
+
+        /** Takes a block after the goal. Such blocks may come twice, or with gaps. */
+        void takeUnproved(int shard, LedgerBlock block) throws IOException;
+
+        /** All blocks of the first steps have come. */
+        void reached(long steps) throws IOException;
     }
 
-    /** Names the restore points that must be compared with the steps, in order. */
-    interface RestorePointSource {
-        /** Returns null if no more come before {@code newest}. */
-        @Nullable
-        Point next(Point newest) throws IOException;
-    }
-
-    private record LoadedStep(Step step, List<Values> values, int bytes) {}
-
-    public BucketAudit(BucketObjects objects, List<CheckpointVerifier> trusted, CopyProgress progress) {
+    /** @param salvage whether to read on after an object that is lost */
+    public BucketAudit(BucketObjects objects, List<CheckpointVerifier> trusted, boolean salvage, CopyProgress progress)
+            throws IOException {
         this.objects = objects;
         this.trusted = trusted;
+        this.salvage = salvage;
         this.progress = progress;
+        this.catalog = new PackCatalog(objects);
+        findNewest();
+    }
+
+    /** The point is newer than the listing, so it covers all packs. */
+    private void findNewest() throws IOException {
+        long last = objects.lastPoint();
+        Point found = catalog.newestPoint(ends -> true);
+        try {
+            found = last > (found == null ? -1 : found.number()) ? objects.point(last, LENGTH_MAX) : found;
+        } catch (CorruptionException e) {
+            if (!salvage) {
+                throw refused(objects, e);
+            }
+            damage.add(e);
+        }
+        if (found == null && !objects.isBackup()) {
+            throw new BackupRefusedException(objects.url() + " is not a continuous backup");
+        }
+        if (found == null && !salvage) {
+            throw new BackupRefusedException(objects.url() + " has no restore point: the first upload has not finished,"
+                    + " or the points are lost. 'restore --salvage' takes what is there");
+        }
+        newest = found;
+    }
+
+    static BackupRefusedException refused(BucketObjects objects, CorruptionException damage) {
+        return new BackupRefusedException(
+                objects.url() + " cannot be proved: " + damage.getMessage()
+                        + ". 'restore --salvage' takes what can be proved, and lists what is lost",
+                damage);
+    }
+
+    PackCatalog catalog() {
+        return catalog;
+    }
+
+    @Nullable
+    Point newest() {
+        return newest;
+    }
+
+    /** The objects that were missing or damaged. */
+    List<CorruptionException> damage() {
+        return damage;
     }
 
     /** As {@code ContinuousBackup.verify}. */
     public BucketReport verify() throws IOException {
-        try (ObjectPrefetcher<Point> points = new ObjectPrefetcher<>(objects::point, point -> 0)) {
-            BucketReport read = read(
-                    newest(),
-                    newest -> points.position() < newest.number() ? points.next(newest.number()) : null,
-                    (shard, block, values) -> {});
-            return new BucketReport(
-                    read.ledgers(),
-                    read.time(),
-                    read.bytes(),
-                    0,
-                    0,
-                    read.unfinished(),
-                    read.erasedKept(),
-                    objects.oldValues());
+        try {
+            aimAt(Objects.requireNonNull(newest));
+            scan(0, true);
+            if (!damage.isEmpty()) {
+                throw damage.get(0);
+            }
+            objects.requireNoneHidden();
+            return prove(true, objects.oldValues());
         } catch (CorruptionException e) {
-            throw refused(e);
+            throw refused(objects, e);
         }
     }
 
-    BackupRefusedException refused(CorruptionException damage) {
-        return new BackupRefusedException(objects.url() + " cannot be proved: " + damage.getMessage(), damage);
-    }
-
-    Point newest() throws IOException {
-        Point newest = objects.newestPoint();
-        if (newest == null) {
-            throw new BackupRefusedException(objects.url()
-                    + (objects.isMarked()
-                            ? " has no restore point: the first upload has not finished"
-                            : " is not a continuous backup"));
+    /** Finds the last point that can be proved. One ledger without trusted keys can end at any block. */
+    Point lastProved(Predicate<List<End>> early) throws IOException {
+        earlyEnough = early;
+        scan(0, true);
+        Point found = best;
+        if (trusted.isEmpty() && ledgers.size() == 1 && End.blocks(ends()) > 0 && early.test(ends())) {
+            Checkpoint signed = found == null ? null : found.shards().get(0).checkpoint();
+            return new Point(BucketFormat.PLAIN, 0, 0, 0, List.of(new Shard(ends().get(0), 0, signed)));
         }
-        return newest;
+        if (found == null) {
+            throw new BackupRefusedException(objects.url() + " has no restore point that can be proved"
+                    + (trusted.isEmpty() ? "" : " with the given keys")
+                    + (damage.isEmpty() ? "" : ": " + damage.get(0).getMessage()));
+        }
+        return found;
     }
 
-    /** Reads up to a point. Goes on to a newer one if a server has removed an erased value meanwhile. */
-    BucketReport read(Point first, RestorePointSource older, Receiver receiver) throws IOException {
-        first.shards().forEach(shard -> ledgers.add(new BucketLedgerVerifier()));
-        Point goal = first;
-        try (ObjectPrefetcher<LoadedStep> steps = new ObjectPrefetcher<>(this::load, LoadedStep::bytes)) {
-            while (true) {
-                requireShards(goal.shards().size(), "points/");
-                for (int shard = 0; shard < ledgers.size(); shard++) {
-                    ledgers.get(shard).expect(goal.shards().get(shard).checkpoint());
+    /** Sets the point up to which blocks are proved, before the first of them comes. */
+    void aimAt(Point point) throws CorruptionException {
+        requireShards(point.shards().size(), BucketObjects.POINTS);
+        for (int shard = 0; shard < ledgers.size(); shard++) {
+            ledgers.get(shard).expect(point.shards().get(shard).checkpoint());
+        }
+        goal = point;
+    }
+
+    /** Checks a block that an interrupted restore has written. */
+    void replay(int shard, LedgerBlock block, Values values) throws IOException {
+        ledgers.get(shard).add(block, values, false);
+    }
+
+    /**
+     * Reads from a step on, and proves the blocks up to the goal.
+     *
+     * @param whole whether the goal is the newest point, and an erasure must explain each missing value
+     */
+    BucketReport read(long first, boolean whole, Receiver taker) throws IOException {
+        receiver = taker;
+        scan(first, whole);
+        return prove(whole, 0);
+    }
+
+    /** @param follow whether to go on to a newer point if a server has packed, or removed an erased value, meanwhile */
+    private void scan(long first, boolean follow) throws IOException {
+        try (BucketScanner scanner = new BucketScanner(objects, catalog, first, this)) {
+            long end = newest == null ? 0 : newest.steps();
+            end = salvage ? objects.stepsEnd(Math.max(end, catalog.end())) : end;
+            while (scanner.position() < end) {
+                boolean listed = !readNext(scanner, end);
+                if (receiver != null) {
+                    receiver.reached(scanner.position());
+                } else if (newest != null) {
+                    scanner.readPoints(newest.number() + 1);
                 }
-                for (Point point; (point = older.next(goal)) != null; ) {
-                    readTo(point, goal, steps, receiver);
+                progress.done(Math.min(scanner.position(), end), end);
+                if (follow && !salvage && (listed || (scanner.position() >= end && !isExplained()))) {
+                    catalog = scanner.catalog();
+                    findNewest();
+                    Point newer = Objects.requireNonNull(newest);
+                    end = newer.steps();
+                    if (goal != null) {
+                        aimAt(newer);
+                    }
                 }
-                readTo(goal, goal, steps, receiver);
-                boolean explained = ledgers.stream()
-                        .allMatch(ledger -> ledger.erasures().unexplained().isEmpty());
-                Point newer = explained ? goal : newest();
-                if (newer.number() <= goal.number()) {
-                    break;
+            }
+            damage.addAll(scanner.damage());
+        }
+    }
+
+    private boolean readNext(BucketScanner scanner, long end) throws IOException {
+        try {
+            return scanner.readNext(end);
+        } catch (CorruptionException e) {
+            if (!salvage) {
+                throw e;
+            }
+            scanner.skip(e);
+            return true;
+        }
+    }
+
+    private boolean isExplained() {
+        return ledgers.stream()
+                .allMatch(ledger -> ledger.erasures().unexplained().isEmpty());
+    }
+
+    private List<End> ends() {
+        return ledgers.stream().map(BucketLedgerVerifier::end).toList();
+    }
+
+    @Override
+    public void take(Step blocks, List<Values> values) throws IOException {
+        requireShards(blocks.shards().size(), BucketObjects.STEPS);
+        for (int shard = 0; shard < ledgers.size(); shard++) {
+            BucketLedgerVerifier ledger = ledgers.get(shard);
+            Values own = shard < values.size() ? values.get(shard) : new Values(0);
+            long limit = goal == null
+                    ? Long.MAX_VALUE
+                    : goal.shards().get(shard).end().blocks();
+            for (LedgerBlock block : blocks.shards().get(shard)) {
+                long height = block.header().height();
+                if (height >= limit) {
+                    if (receiver != null) {
+                        receiver.takeUnproved(shard, block);
+                    }
+                } else if (height == ledger.end().blocks()
+                        || (height > ledger.end().blocks() && !salvage)) {
+                    ledger.add(block, own, salvage);
+                    if (receiver != null) {
+                        receiver.take(shard, block, own);
+                    }
                 }
-                goal = newer;
             }
         }
-        List<RestoreReport> reports = new ArrayList<>();
-        long kept = 0;
-        for (BucketLedgerVerifier ledger : ledgers) {
-            reports.add(ledger.prove(trusted));
-            kept += ledger.erasures().kept().size();
-        }
-        return new BucketReport(
-                reports, goal.time(), objects.bytesRead(), 0, 0, objects.hasStep(goal.steps()), kept, 0);
     }
 
-    private void readTo(Point point, Point goal, ObjectPrefetcher<LoadedStep> steps, Receiver receiver)
-            throws IOException {
-        while (steps.position() < Math.min(point.steps(), goal.steps())) {
-            LoadedStep next = steps.next(goal.steps());
-            requireShards(next.values.size(), "steps/");
-            for (int shard = 0; shard < ledgers.size(); shard++) {
-                ledgers.get(shard).add(next.step.shards().get(shard), next.values.get(shard));
-                for (LedgerBlock block : next.step.shards().get(shard)) {
-                    receiver.take(shard, block, next.values.get(shard));
-                }
-            }
-            progress.done(steps.position(), goal.steps());
+    @Override
+    public void take(Point point) throws IOException {
+        long ahead = End.blocks(point.ends()) - End.blocks(ends());
+        if (receiver != null || ahead < 0 || (ahead > 0 && salvage)) {
+            return;
         }
-        requireShards(point.shards().size(), "points/");
+        requireAt(point);
+        if (goal == null
+                && earlyEnough.test(point.ends())
+                && IntStream.range(0, ledgers.size())
+                        .allMatch(shard ->
+                                ledgers.get(shard).accepts(point.shards().get(shard), trusted))) {
+            best = point;
+        }
+    }
+
+    private void requireAt(Point point) throws CorruptionException {
+        String name = BucketObjects.pointName(point.number());
+        requireShards(point.shards().size(), name);
         for (int shard = 0; shard < ledgers.size(); shard++) {
             if (!ledgers.get(shard).isAt(point.shards().get(shard))) {
                 throw new CorruptionException(
-                        "points/",
+                        name,
                         0,
                         0,
                         "restore point " + point.number() + " does not describe the blocks of shard " + shard
@@ -144,28 +279,34 @@ public final class BucketAudit {
         }
     }
 
+    /** The first object says how many ledgers there are. */
     private void requireShards(int found, String where) throws CorruptionException {
+        if (ledgers.isEmpty()) {
+            Stream.generate(BucketLedgerVerifier::new).limit(found).forEach(ledgers::add);
+        }
         if (found != ledgers.size()) {
             throw new CorruptionException(where, 0, 0, "expected " + ledgers.size() + " ledgers, found " + found);
         }
     }
 
-    private LoadedStep load(long number, int limit) throws IOException {
-        Step step = objects.step(number, limit);
-        List<Values> all = new ArrayList<>();
-        int valueBytes = 0;
-        for (List<LedgerBlock> blocks : step.shards()) {
-            Values values = new Values(0, new TreeMap<>());
-            if (BucketWriter.hasErasable(blocks)) {
-                long end = End.after(blocks.get(blocks.size() - 1)).entries();
-                values = objects.values(all.size(), end, limit - valueBytes);
-                if (values == null) {
-                    throw BucketObjects.missingValues(all.size(), end);
-                }
+    private BucketReport prove(boolean whole, long oldValues) throws IOException {
+        Point point = Objects.requireNonNull(goal);
+        requireAt(point);
+        List<RestoreReport> reports = new ArrayList<>();
+        long kept = 0;
+        for (BucketLedgerVerifier ledger : ledgers) {
+            RestoreReport report = ledger.prove(trusted, whole);
+            if (report.trusted() && report.checkpointSize() < report.blocks()) {
+                throw new BackupRefusedException(objects.url()
+                        + " cannot be proved: the given keys have not signed the blocks "
+                        + report.checkpointSize() + " to " + (report.blocks() - 1) + " of ledger " + report.ledgerId()
+                        + ". 'restore --drop-unsigned' leaves them out, and lists their entries");
             }
-            valueBytes += values.bytes();
-            all.add(values);
+            reports.add(report);
+            kept += ledger.erasures().kept().size();
         }
-        return new LoadedStep(step, all, step.bytes() + valueBytes);
+        boolean unfinished =
+                whole && (catalog.end() > point.steps() || objects.nextStep(point.steps()) != Long.MAX_VALUE);
+        return new BucketReport(reports, point.time(), objects.bytesRead(), 0, 0, unfinished, kept, oldValues);
     }
 }

@@ -7,8 +7,6 @@ import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * @param unexplained sequences of missing values that no entry has erased so far
  * @param kept sequences of erased values that were not missing
  */
-record BucketErasures(SortedSet<Long> unexplained, SortedSet<Long> kept) {
+record BucketErasures(SequenceSet unexplained, SequenceSet kept) {
     BucketErasures() {
-        this(new TreeSet<>(), new TreeSet<>());
+        this(new SequenceSet(), new SequenceSet());
     }
 
     /** The sequence of the value that an entry erases, or -1. */

@@ -18,15 +18,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** The bytes of the objects of a continuous backup. docs/formats.md describes them. */
 final class BucketFormat {
     /** An object ends with the first block that fills it, and a block has at most 64 MiB. */
-    static final int LENGTH_MAX = 80 << 20;
+    static final int LENGTH_MAX = 96 << 20;
 
-    private static final int VERSION = 1;
+    /** The version of packs, and of the points of a backup that may have packs. Releases without packs refuse it. */
+    static final int PACKED = 2;
+
+    static final int PLAIN = 1;
+
     private static final int STEP = 'S';
     private static final int VALUES = 'V';
     private static final int POINT = 'P';
@@ -47,6 +52,21 @@ final class BucketFormat {
                     header.timestamp());
         }
 
+        static long blocks(List<End> ends) {
+            return ends.stream().mapToLong(End::blocks).sum();
+        }
+
+        /** The time of the newest block. */
+        static long time(List<End> ends) {
+            return ends.stream().mapToLong(End::time).max().orElse(0);
+        }
+
+        /** Whether no ledger ends later in the first list than in the second. */
+        static boolean isWithin(List<End> ends, List<End> limits) {
+            return ends.size() == limits.size()
+                    && IntStream.range(0, ends.size()).allMatch(i -> ends.get(i).blocks <= limits.get(i).blocks);
+        }
+
         boolean isFollowedBy(BlockHeader header) {
             return header.height() == blocks
                     && header.firstSequence() == entries
@@ -60,14 +80,46 @@ final class BucketFormat {
      *
      * @param bytes about how much memory it takes
      */
-    record Step(long number, List<List<LedgerBlock>> shards, int bytes) {}
+    record Step(long number, List<List<LedgerBlock>> shards, int bytes) {
+        /** Where the ledgers end after it, or null if its blocks do not follow these ends. */
+        @Nullable
+        List<End> endsAfter(List<End> before) {
+            if (before.size() != shards.size()) {
+                return null;
+            }
+            List<End> after = new ArrayList<>(before);
+            for (int shard = 0; shard < shards.size(); shard++) {
+                for (LedgerBlock block : shards.get(shard)) {
+                    if (!after.get(shard).isFollowedBy(block.header())) {
+                        return null;
+                    }
+                    after.set(shard, End.after(block));
+                }
+            }
+            return after;
+        }
+
+        boolean hasErasable(int shard) {
+            return shards.get(shard).stream().anyMatch(LedgerBlock::hasSaltedValues);
+        }
+
+        /** The end of its blocks of a shard, or {@link End#NONE} if it has none. */
+        End end(int shard) {
+            List<LedgerBlock> blocks = shards.get(shard);
+            return blocks.isEmpty() ? End.NONE : End.after(blocks.get(blocks.size() - 1));
+        }
+    }
 
     /**
-     * The erasable values that one step has of one shard, by sequence.
+     * The erasable values that a step or a pack has of one shard, by sequence.
      *
      * @param first the sequence of the first entry of these blocks
      */
     record Values(long first, SortedMap<Long, StoredValue> present) {
+        Values(long first) {
+            this(first, new TreeMap<>());
+        }
+
         int bytes() {
             return present.values().stream()
                     .mapToInt(value -> value.value().length + EntryLeaf.SALT_LENGTH)
@@ -80,14 +132,18 @@ final class BucketFormat {
      *
      * @param erasedSteps the erasures in this many steps have reached the bucket
      */
-    record Point(long number, long steps, long erasedSteps, List<Shard> shards) {
+    record Point(int version, long number, long steps, long erasedSteps, List<Shard> shards) {
         List<End> ends() {
             return shards.stream().map(Shard::end).toList();
         }
 
         /** The time of its newest block. */
         long time() {
-            return ends().stream().mapToLong(End::time).max().orElse(0);
+            return End.time(ends());
+        }
+
+        boolean isSigned() {
+            return shards.stream().allMatch(Shard::isSigned);
         }
     }
 
@@ -97,7 +153,11 @@ final class BucketFormat {
      * @param erasedBelow how many of its entries the point's {@code erasedSteps} have
      * @param checkpoint of exactly its blocks; or that of the point before, if none could be signed
      */
-    record Shard(End end, long erasedBelow, @Nullable Checkpoint checkpoint) {}
+    record Shard(End end, long erasedBelow, @Nullable Checkpoint checkpoint) {
+        boolean isSigned() {
+            return checkpoint != null && checkpoint.treeSize() == end.blocks;
+        }
+    }
 
     static byte[] encode(Step step) {
         ByteWriter out = new ByteWriter(step.bytes + 1024).varint(step.number).varint(step.shards.size());
@@ -105,7 +165,7 @@ final class BucketFormat {
             out.varint(blocks.size());
             blocks.forEach(block -> out.sized(block.array()));
         }
-        return seal(STEP, out);
+        return seal(STEP, PLAIN, out);
     }
 
     static Step step(String name, byte[] object, long number, int limit) throws IOException {
@@ -128,12 +188,12 @@ final class BucketFormat {
         ByteWriter out = new ByteWriter(values.bytes() + 1024).varint(values.first);
         values.present.forEach(
                 (sequence, value) -> out.varint(sequence).bytes(value.salt()).sized(value.value()));
-        return seal(VALUES, out);
+        return seal(VALUES, PLAIN, out);
     }
 
     static Values values(String name, byte[] object, int limit) throws IOException {
         ByteReader in = open(name, VALUES, object, limit);
-        Values values = new Values(in.varint(), new TreeMap<>());
+        Values values = new Values(in.varint());
         while (in.remaining() > 0) {
             long sequence = in.varint();
             byte[] salt = in.bytes(EntryLeaf.SALT_LENGTH);
@@ -146,20 +206,18 @@ final class BucketFormat {
         ByteWriter out = new ByteWriter(1024).varint(point.number).varint(point.steps);
         out.varint(point.erasedSteps).varint(point.shards.size());
         for (Shard shard : point.shards) {
-            End end = shard.end;
-            out.varint(end.blocks).varint(end.entries).bytes(end.lastHash.toBytes());
-            out.varint(end.time).varint(shard.erasedBelow);
+            write(shard.end, out).varint(shard.erasedBelow);
             out.text(shard.checkpoint == null ? "" : shard.checkpoint.note());
         }
-        return seal(POINT, out);
+        return seal(POINT, point.version, out);
     }
 
     static Point point(String name, byte[] object, long number, int limit) throws IOException {
         ByteReader in = open(name, POINT, object, limit);
         expect(in, number);
-        Point point = new Point(number, in.varint(), in.varint(), new ArrayList<>());
+        Point point = new Point(object[1], number, in.varint(), in.varint(), new ArrayList<>());
         for (int left = in.varint(ShardLayout.SHARDS_MAX, "shards"); left > 0; left--) {
-            End end = new End(in.varint(), in.varint(), Hash.of(in.bytes(Hash.LENGTH)), in.varint());
+            End end = end(in);
             long erasedBelow = in.varint();
             String note = in.text();
             try {
@@ -175,6 +233,17 @@ final class BucketFormat {
         return point;
     }
 
+    static ByteWriter write(End end, ByteWriter out) {
+        return out.varint(end.blocks)
+                .varint(end.entries)
+                .bytes(end.lastHash.toBytes())
+                .varint(end.time);
+    }
+
+    static End end(ByteReader in) throws CorruptionException {
+        return new End(in.varint(), in.varint(), Hash.of(in.bytes(Hash.LENGTH)), in.varint());
+    }
+
     private static void expect(ByteReader in, long number) throws CorruptionException {
         long found = in.varint();
         if (found != number) {
@@ -182,9 +251,9 @@ final class BucketFormat {
         }
     }
 
-    private static byte[] seal(int kind, ByteWriter body) {
+    static byte[] seal(int kind, int version, ByteWriter body) {
         ByteWriter out = new ByteWriter(HEAD_LENGTH + Lz4.bound(body.size()) + Integer.BYTES);
-        out.u8(kind).u8(VERSION).u8(0).i32(body.size()).grow(Lz4.bound(body.size()));
+        out.u8(kind).u8(version).u8(0).i32(body.size()).grow(Lz4.bound(body.size()));
         int compressed = Lz4.compress(body.array(), 0, body.size(), out.array(), HEAD_LENGTH);
         out.truncate(HEAD_LENGTH + compressed);
         if (compressed == 0) {
@@ -195,19 +264,24 @@ final class BucketFormat {
         return out.i32(crc(out.array(), out.size())).toBytes();
     }
 
-    private static ByteReader open(String name, int kind, byte[] object, int limit) throws IOException {
+    static void checkSum(String name, byte[] object) throws CorruptionException {
         int end = object.length - Integer.BYTES;
         if (end < HEAD_LENGTH || new ByteReader(name, end, object, end, Integer.BYTES).i32() != crc(object, end)) {
             throw new CorruptionException(name, 0, object.length, "checksum mismatch");
         }
+    }
+
+    static ByteReader open(String name, int kind, byte[] object, int limit) throws IOException {
+        checkSum(name, object);
+        int end = object.length - Integer.BYTES;
         ByteReader head = new ByteReader(name, 0, object, 0, end);
         if (head.u8() != kind) {
             throw head.corrupt(1, "expected an object of kind " + (char) kind);
         }
         int version = head.u8();
-        if (version != VERSION) {
+        if (version != PLAIN && version != PACKED) {
             throw new UnsupportedFormatException(
-                    name + " has format " + version + " of a newer version; this one reads format " + VERSION);
+                    name + " has format " + version + " of a newer version; this one reads formats up to " + PACKED);
         }
         boolean compressed = head.u8() != 0;
         int length = head.length32("content");

@@ -18,6 +18,7 @@ import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks one ledger of a continuous backup while its blocks pass: the chain, the roots of the entries, and the digests
- * of all values. Uses constant memory, apart from keys and values that await their erasure.
+ * of all values. Uses constant memory, apart from keys and a bit for each value that awaits its erasure.
  *
  * <p>Threading: one thread.
  */
@@ -52,36 +53,39 @@ final class BucketLedgerVerifier {
         }
     }
 
-    void add(List<LedgerBlock> blocks, Values values) throws IOException {
-        for (LedgerBlock block : blocks) {
-            id = Objects.requireNonNullElse(id, block.header().ledgerId());
-            if (!end.isFollowedBy(block.header()) || !block.header().ledgerId().equals(id)) {
-                throw block.corrupt("block " + block.header().height() + " does not follow block " + (end.blocks() - 1)
-                        + " with the hash " + end.lastHash());
+    /**
+     * Takes the next block, or throws and changes nothing.
+     *
+     * @param salvage whether a wrong erasable value is removed from the values, and so counts as missing
+     */
+    void add(LedgerBlock block, Values values, boolean salvage) throws IOException {
+        if (!end.isFollowedBy(block.header())
+                || (id != null && !block.header().ledgerId().equals(id))) {
+            throw block.corrupt("block " + block.header().height() + " does not follow block " + (end.blocks() - 1)
+                    + " with the hash " + end.lastHash());
+        }
+        block.checkEntriesRoot();
+        List<VerifierKey> named = new ArrayList<>();
+        for (int i = 0; i < block.entryCount(); i++) {
+            long sequence = block.header().firstSequence() + i;
+            EntryLeaf leaf = block.leaf(i);
+            StoredValue value = valueOf(block, i, values);
+            if (value.isErased() ? leaf.saltLength() == 0 : !leaf.digestMatches(value.salt(), value.value())) {
+                if (!salvage || leaf.saltLength() == 0) {
+                    throw block.corrupt(
+                            "the value of sequence " + sequence + " does not have the digest " + leaf.valueDigest());
+                }
+                values.present().remove(sequence);
+            } else if (leaf.kind() == EntryLeaf.KIND_PUT && leaf.isOf(SystemTables.KEYS) && !value.isErased()) {
+                named.add(KeysTable.parse(value.value()).key());
             }
-            block.checkEntriesRoot();
-            for (int i = 0; i < block.entryCount(); i++) {
-                checkEntry(block, i, values);
-            }
-            end = End.after(block);
-            tree.append(block.hash());
-            noteRoot();
         }
-        erased += erasures.add(blocks, values);
-    }
-
-    private void checkEntry(LedgerBlock block, int index, Values values) throws IOException {
-        long sequence = block.header().firstSequence() + index;
-        EntryLeaf leaf = block.leaf(index);
-        StoredValue value = valueOf(block, index, values);
-        if (value.isErased() ? leaf.saltLength() == 0 : !leaf.digestMatches(value.salt(), value.value())) {
-            throw block.corrupt(
-                    "the value of sequence " + sequence + " does not have the digest " + leaf.valueDigest());
-        }
-        if (leaf.kind() == EntryLeaf.KIND_PUT && leaf.isOf(SystemTables.KEYS) && !value.isErased()) {
-            VerifierKey key = KeysTable.parse(value.value()).key();
-            keys.put(key.keyId(), key);
-        }
+        named.forEach(key -> keys.put(key.keyId(), key));
+        id = block.header().ledgerId();
+        end = End.after(block);
+        tree.append(block.hash());
+        noteRoot();
+        erased += erasures.add(List.of(block), values);
     }
 
     static StoredValue valueOf(LedgerBlock block, int index, Values values) throws CorruptionException {
@@ -107,18 +111,33 @@ final class BucketLedgerVerifier {
                         || (signed.treeSize() == tree.size() && signed.root().equals(tree.root())));
     }
 
+    /** Whether a restore may end at a point that {@link #isAt} has confirmed. */
+    boolean accepts(BucketFormat.Shard point, List<CheckpointVerifier> trusted) {
+        Checkpoint signed = point.checkpoint();
+        if (trusted.isEmpty()) {
+            return signed == null || signatureProblem(signed, null) == null;
+        }
+        CheckpointVerifier verifier = verifierIn(trusted);
+        return signed != null && verifier != null && point.isSigned() && signatureProblem(signed, verifier) == null;
+    }
+
+    private @Nullable CheckpointVerifier verifierIn(List<CheckpointVerifier> trusted) {
+        return trusted.stream()
+                .filter(each -> Objects.equals(each.origin().ledgerId(), id))
+                .findAny()
+                .orElse(null);
+    }
+
     /**
      * Checks the expected checkpoint.
      *
      * @param trusted a verifier for each ledger, or none
+     * @param whole whether an erasure must explain each missing value
      */
-    RestoreReport prove(List<CheckpointVerifier> trusted) throws CorruptionException {
+    RestoreReport prove(List<CheckpointVerifier> trusted, boolean whole) throws CorruptionException {
         LedgerId ledger = Objects.requireNonNull(id);
-        CheckpointVerifier verifier = trusted.stream()
-                .filter(each -> each.origin().ledgerId().equals(ledger))
-                .findAny()
-                .orElse(null);
-        String problem = verifier == null && !trusted.isEmpty() ? "no key was given for it" : problem(verifier);
+        CheckpointVerifier verifier = verifierIn(trusted);
+        String problem = verifier == null && !trusted.isEmpty() ? "no key was given for it" : problem(verifier, whole);
         if (problem != null) {
             throw new CorruptionException("points/", 0, 0, "ledger " + ledger + ": " + problem);
         }
@@ -133,9 +152,9 @@ final class BucketLedgerVerifier {
                 false);
     }
 
-    private @Nullable String problem(@Nullable CheckpointVerifier verifier) {
-        if (!erasures.unexplained().isEmpty()) {
-            return "the value of sequence " + erasures.unexplained().first() + " is missing, but no entry erases it";
+    private @Nullable String problem(@Nullable CheckpointVerifier verifier, boolean whole) {
+        if (whole && !erasures.unexplained().isEmpty()) {
+            return "the value of sequence " + erasures.unexplained().next(0) + " is missing, but no entry erases it";
         }
         Checkpoint signed = checkpoint;
         if (signed == null) {
@@ -145,6 +164,10 @@ final class BucketLedgerVerifier {
             return "the checkpoint says that the root of " + signed.treeSize() + " blocks of ledger "
                     + signed.origin().ledgerId() + " is " + signed.root() + ", found " + signedRoot;
         }
+        return signatureProblem(signed, verifier);
+    }
+
+    private @Nullable String signatureProblem(Checkpoint signed, @Nullable CheckpointVerifier verifier) {
         if (verifier == null) {
             return CheckpointSignatures.problem(signed, List.copyOf(keys.values()));
         }

@@ -5,44 +5,86 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.bucket.Bucket;
+import io.blockdb.bucket.Bucket.Version;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.copies.BucketFormat.Point;
 import io.blockdb.db.copies.BucketFormat.Step;
 import io.blockdb.db.copies.BucketFormat.Values;
 import java.io.IOException;
-import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The objects of a continuous backup, by their names. docs/formats.md describes them.
  *
+ * <p>An object that may have to be written again has a <i>generation</i> at the end of its name. The highest one counts.
+ * The rest of the name is its <i>stem</i>.
+ *
  * <p>Threading: any thread.
  */
 public final class BucketObjects {
+    static final String STEPS = "steps/";
+    static final String POINTS = "points/";
+    static final String VALUES = "values/";
+    static final int PAGE = 1000;
+
     private static final String MARK = "CONTINUOUS";
-    private static final String STEPS = "steps/";
-    private static final String POINTS = "points/";
-    private static final String VALUES = "values/";
-    private static final String NUMBER = "[0-9]{7}(/[0-9]{3}){3}";
-    private static final String GENERATION = "-[0-9]{9}";
+    private static final Pattern NUMBERED =
+            Pattern.compile("[a-z]+/(?:\\w+/)?([0-9]{7}(?:/[0-9]{3}){3})(?:-[0-9]{9})?");
 
     /** The names of points count down from here, because a listing can only begin with the smallest name. */
     private static final long FIRST_POINT = 9_999_999_999_999_999L;
 
     private final Bucket bucket;
-    private final Duration lock;
     private final AtomicLong bytesRead = new AtomicLong();
 
-    /** @param lock how long new steps and points are locked, or zero */
-    public BucketObjects(Bucket bucket, Duration lock) {
+    /** Null for a writer. Its duty repeats what fails, and it replaces an object that is hidden. */
+    private final @Nullable RequestRetry retry;
+
+    private volatile @Nullable CorruptionException hiding;
+
+    interface Parser<T> {
+        T parse(String name, byte[] object) throws IOException;
+    }
+
+    interface Request<T extends @Nullable Object> {
+        T send() throws IOException;
+    }
+
+    /** Ends a listing early. */
+    private static final class PageFull extends IOException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    private BucketObjects(Bucket bucket, @Nullable RequestRetry retry) {
         this.bucket = bucket;
-        this.lock = lock;
+        this.retry = retry;
+    }
+
+    public static BucketObjects forWriting(Bucket bucket) {
+        return new BucketObjects(bucket, null);
+    }
+
+    /**
+     * Waits while the bucket is unavailable, and also reads versions that a newer one or a delete marker hides.
+     *
+     * @param notes is told when it begins to wait
+     */
+    public static BucketObjects forReading(Bucket bucket, Consumer<String> notes) {
+        return new BucketObjects(bucket, new RequestRetry(notes));
     }
 
     Bucket bucket() {
@@ -57,8 +99,18 @@ public final class BucketObjects {
         return bytesRead.get();
     }
 
+    /** Throws if an object was read from a hidden version, which a rule of the bucket may delete. */
+    void requireNoneHidden() throws CorruptionException {
+        CorruptionException found = hiding;
+        if (found != null) {
+            throw found;
+        }
+    }
+
+    // ---- Names
+
     /** Groups of digits keep the directories small. */
-    private static String path(long number) {
+    static String path(long number) {
         return new StringBuilder(String.format(Locale.ROOT, "%016d", number))
                 .insert(13, '/')
                 .insert(10, '/')
@@ -66,33 +118,288 @@ public final class BucketObjects {
                 .toString();
     }
 
-    private static long number(String name, String prefix, String ending) throws CorruptionException {
-        if (!name.matches(prefix + NUMBER + ending)) {
-            throw new CorruptionException(name, 0, 0, "no backup has written an object of this name; remove it");
+    /** Turns a number into one that sorts the other way round, and back. */
+    static long reversed(long number) {
+        return FIRST_POINT - number;
+    }
+
+    static long number(String name) throws IOException {
+        Matcher parts = NUMBERED.matcher(name);
+        if (!parts.matches()) {
+            throw new IOException(name + ": no backup has written an object of this name; remove it");
         }
-        return Long.parseLong(
-                name.substring(prefix.length(), prefix.length() + 19).replace("/", ""));
+        return Long.parseLong(parts.group(1).replace("/", ""));
     }
 
-    private byte @Nullable [] read(String name, int limit) throws IOException {
-        byte[] object = bucket.get(name, limit);
-        bytesRead.addAndGet(object == null ? 0 : object.length);
-        return object;
+    static String stepName(long number) {
+        return STEPS + path(number);
     }
 
-    private static CorruptionException missing(String name) {
+    static String pointName(long number) {
+        return POINTS + path(reversed(number));
+    }
+
+    static String valuesOf(int shard) {
+        return VALUES + shard + "/";
+    }
+
+    /** @param end how many entries the shard has after the step of these values */
+    static String valuesStem(int shard, long end) {
+        return valuesOf(shard) + path(end) + "-";
+    }
+
+    static String stem(String name) {
+        return name.substring(0, name.lastIndexOf('-') + 1);
+    }
+
+    static String withGeneration(String stem, long generation) {
+        return stem + String.format(Locale.ROOT, "%09d", generation);
+    }
+
+    static CorruptionException missing(String name) {
         return new CorruptionException(name, 0, 0, "the object is missing");
     }
 
-    /** Whether a continuous backup was begun here. */
-    public boolean isMarked() throws IOException {
-        return bucket.list(MARK, "", 1).contains(MARK);
+    // ---- Listing
+
+    private <T extends @Nullable Object> T send(Request<T> request) throws IOException {
+        return retry == null ? request.send() : retry.send(request);
     }
+
+    /** The versions of the first names after one, in order of their names. Delete markers count for no name. */
+    List<Version> versions(String prefix, String after, int names) throws IOException {
+        return send(() -> {
+            List<Version> found = new ArrayList<>();
+            NavigableSet<String> seen = new TreeSet<>();
+            try {
+                bucket.versions(prefix, after, version -> {
+                    if (!version.deleteMarker() && seen.add(version.name()) && seen.size() > names) {
+                        throw new PageFull();
+                    }
+                    found.add(version);
+                });
+            } catch (PageFull full) {
+                found.removeIf(version -> version.name().compareTo(seen.last()) >= 0);
+            }
+            found.sort(Comparator.comparing(Version::name));
+            return found;
+        });
+    }
+
+    List<Version> versions(String prefix) throws IOException {
+        return versions(prefix, "", Integer.MAX_VALUE);
+    }
+
+    /** The versions with content. None without the right to list them. */
+    List<Version> readableVersions(String prefix, String after, int names) throws IOException {
+        try {
+            return versions(prefix, after, names).stream()
+                    .filter(version -> !version.deleteMarker())
+                    .toList();
+        } catch (Bucket.RefusedException refused) {
+            return List.of();
+        }
+    }
+
+    /** The first names after one that have any version with content. */
+    List<String> storedNames(String prefix, String after, int limit) throws IOException {
+        SortedSet<String> names = new TreeSet<>(send(() -> bucket.list(prefix, after, limit)));
+        readableVersions(prefix, after, limit).forEach(version -> names.add(version.name()));
+        return names.stream().limit(limit).toList();
+    }
+
+    /** The first names after one that {@link #load} finds. */
+    List<String> names(String prefix, String after, int limit) throws IOException {
+        return retry == null ? bucket.list(prefix, after, limit) : storedNames(prefix, after, limit);
+    }
+
+    // ---- Reading
+
+    /** Reads an object, or returns null if it is missing or damaged. */
+    static <T> @Nullable T ifIntact(Request<T> read) throws IOException {
+        try {
+            return read.send();
+        } catch (CorruptionException damaged) {
+            return null;
+        }
+    }
+
+    /** @throws CorruptionException if the object is missing, damaged or longer than the limit */
+    <T> T load(String name, int limit, Parser<T> parser) throws IOException {
+        try {
+            return parser.parse(name, read(name, null, limit));
+        } catch (CorruptionException damage) {
+            for (Version version : retry == null ? List.<Version>of() : readableVersions(name, "", 1)) {
+                T hidden =
+                        version.latest() ? null : ifIntact(() -> parser.parse(name, read(name, version.id(), limit)));
+                if (hidden != null) {
+                    hiding = damage.toldAs(damage.reason() + ", but an older version is intact");
+                    return hidden;
+                }
+            }
+            throw damage;
+        }
+    }
+
+    private byte[] read(String name, @Nullable String version, int limit) throws IOException {
+        Bucket.Content found = send(() -> Optional.ofNullable(bucket.read(name, version, limit)))
+                .orElseThrow(() -> missing(name));
+        byte[] object = found.bytes();
+        if (object == null) {
+            throw new CorruptionException(name, 0, 0, "the object has more than " + limit + " bytes");
+        }
+        bytesRead.addAndGet(object.length);
+        return object;
+    }
+
+    /** As {@link #load}. If that fails, it reads the highest generation, because a writer may have replaced the object. */
+    <T> T loadOrNewer(String known, int limit, Parser<T> parser) throws IOException {
+        String name = known;
+        while (true) {
+            try {
+                return load(name, limit, parser);
+            } catch (CorruptionException damage) {
+                List<String> newer = names(stem(name), name, PAGE);
+                if (newer.isEmpty()) {
+                    throw damage;
+                }
+                name = newer.get(newer.size() - 1);
+            }
+        }
+    }
+
+    Step step(long number, int limit) throws IOException {
+        return load(stepName(number), limit, (name, object) -> BucketFormat.step(name, object, number, limit));
+    }
+
+    /** The erasable values that a step has of a shard. */
+    Values values(Step step, int shard, int limit) throws IOException {
+        if (!step.hasErasable(shard)) {
+            return new Values(0);
+        }
+        long first = step.shards().get(shard).get(0).header().firstSequence();
+        return loadOrNewer(withGeneration(valuesStem(shard, step.end(shard).entries()), 0), limit, (name, object) -> {
+            Values values = BucketFormat.values(name, object, limit);
+            if (values.first() != first) {
+                throw new CorruptionException(
+                        name, 0, 0, "expected values from sequence " + first + ", found " + values.first());
+            }
+            return values;
+        });
+    }
+
+    /** The number of the first step that exists from one on, or {@link Long#MAX_VALUE}. */
+    long nextStep(long from) throws IOException {
+        List<String> next = names(STEPS, from == 0 ? "" : stepName(from - 1), 1);
+        return next.isEmpty() ? Long.MAX_VALUE : number(next.get(0));
+    }
+
+    /** The number after that of the last step, and at least {@code from}. */
+    long stepsEnd(long from) throws IOException {
+        long end = from;
+        for (List<String> page; !(page = names(STEPS, end == 0 ? "" : stepName(end - 1), PAGE)).isEmpty(); ) {
+            end = number(page.get(page.size() - 1)) + 1;
+        }
+        return end;
+    }
+
+    Point point(long number, int limit) throws IOException {
+        return load(pointName(number), limit, (name, object) -> BucketFormat.point(name, object, number, limit));
+    }
+
+    /** The number of the newest point that exists, or -1. */
+    long lastPoint() throws IOException {
+        return lastPointBelow(Long.MAX_VALUE);
+    }
+
+    private long lastPointBelow(long end) throws IOException {
+        List<String> first = names(POINTS, end > FIRST_POINT ? "" : pointName(end), 1);
+        return first.isEmpty() ? -1 : reversed(number(first.get(0)));
+    }
+
+    /** The number of the first point that exists from one on, and at most {@code end}. */
+    long nextPoint(long from, long end) throws IOException {
+        long low = from;
+        for (long high = end; low < high; ) {
+            long middle = (low + high) / 2;
+            long found = lastPointBelow(middle + 1);
+            if (found >= low) {
+                high = found;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low;
+    }
+
+    /** The newest intact point below a number, or null. */
+    @Nullable
+    Point intactPointBelow(long end) throws IOException {
+        for (long last = lastPointBelow(end); last >= 0; last = lastPointBelow(last)) {
+            long number = last;
+            Point point = ifIntact(() -> point(number, LENGTH_MAX));
+            if (point != null) {
+                return point;
+            }
+        }
+        return null;
+    }
+
+    /** The newest intact point that is early enough, or null. */
+    @Nullable
+    Point newestPoint(Predicate<Point> earlyEnough) throws IOException {
+        Point last = intactPointBelow(Long.MAX_VALUE);
+        if (last == null || earlyEnough.test(last)) {
+            return last;
+        }
+        Point found = null;
+        for (long low = 0, high = last.number(); low < high; ) {
+            long middle = (low + high) / 2;
+            Point point = intactPointBelow(middle + 1);
+            if (point == null || earlyEnough.test(point)) {
+                found = point;
+                low = middle + 1;
+            } else {
+                high = point.number();
+            }
+        }
+        return found;
+    }
+
+    /** Counts the versions with erasable values that a newer generation or version has replaced. */
+    long oldValues() throws IOException {
+        long count = 0;
+        String previous = "";
+        for (List<Version> page; !(page = readableVersions(VALUES, previous, PAGE)).isEmpty(); ) {
+            for (Version version : page) {
+                count += stem(version.name()).equals(stem(previous)) ? 1 : 0;
+                previous = version.name();
+            }
+        }
+        return count;
+    }
+
+    /** Whether a continuous backup was begun here. Its mark is not locked, so the other objects count too. */
+    public boolean isBackup() throws IOException {
+        if (names(MARK, "", 1).contains(MARK)) {
+            return true;
+        }
+        for (String prefix : List.of(POINTS, STEPS, PackRange.PACKS)) {
+            for (String name : names(prefix, "", 1)) {
+                if (NUMBERED.matcher(name).matches() || PackRange.of(name) != null) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    // ---- Writing
 
     /** Claims an empty bucket, and tests that it refuses a second write. Two writers rely on that. */
     void mark() throws IOException {
-        List<String> other = isMarked() ? List.of() : bucket.list("", "", 1);
-        if (!other.isEmpty() && !isMarked()) {
+        List<String> other = isBackup() ? List.of() : bucket.list("", "", 1);
+        if (!other.isEmpty() && !isBackup()) {
             throw new BackupRefusedException(url() + " is not empty and not a continuous backup: it has " + other.get(0)
                     + ". Choose another prefix or directory");
         }
@@ -104,163 +411,48 @@ public final class BucketObjects {
     }
 
     /** @throws IOException also if another writer was first */
-    private void put(String name, byte[] object, Duration locked) throws IOException {
-        if (!bucket.putLocked(name, object, locked)) {
+    void put(String name, byte[] object, @Nullable Instant lockedUntil) throws IOException {
+        if (!bucket.put(name, object, lockedUntil)) {
             throw new IOException("another server has written " + url() + "/" + name + " first");
         }
     }
 
-    // ---- Steps
-
-    void put(Step step) throws IOException {
-        put(STEPS + path(step.number()), BucketFormat.encode(step), lock);
-    }
-
-    boolean hasStep(long number) throws IOException {
-        return !bucket.list(STEPS, number == 0 ? "" : STEPS + path(number - 1), 1)
-                .isEmpty();
-    }
-
-    Step step(long number, int limit) throws IOException {
-        String name = STEPS + path(number);
-        byte[] object = read(name, limit);
-        if (object == null) {
-            throw missing(name);
-        }
-        return BucketFormat.step(name, object, number, limit);
-    }
-
-    // ---- Points
-
-    void put(Point point) throws IOException {
-        put(POINTS + path(FIRST_POINT - point.number()), BucketFormat.encode(point), lock);
-    }
-
-    boolean has(Point point) throws IOException {
-        return read(POINTS + path(FIRST_POINT - point.number()), LENGTH_MAX) != null;
-    }
-
-    Point point(long number, int limit) throws IOException {
-        String name = POINTS + path(FIRST_POINT - number);
-        byte[] object = read(name, limit);
-        if (object == null) {
-            throw missing(name);
-        }
-        return BucketFormat.point(name, object, number, limit);
-    }
-
+    /** The name of the highest generation, also a hidden one; or null. */
     @Nullable
-    Point newestPoint() throws IOException {
-        List<String> first = bucket.list(POINTS, "", 1);
-        return first.isEmpty() ? null : point(FIRST_POINT - number(first.get(0), POINTS, ""), LENGTH_MAX);
+    String newestName(String stem) throws IOException {
+        List<Version> all = readableVersions(stem, "", PAGE);
+        return all.isEmpty() ? null : all.get(all.size() - 1).name();
     }
 
-    /** The newest point up to a given one that is early enough, or null. */
-    @Nullable
-    Point newestPoint(Point last, Predicate<Point> earlyEnough) throws IOException {
-        if (earlyEnough.test(last)) {
-            return last;
+    /** The name of the generation after one, or of the first. */
+    static String nextName(String stem, @Nullable String newest) {
+        return withGeneration(stem, newest == null ? 0 : Long.parseLong(newest.substring(stem.length())) + 1);
+    }
+
+    /** Writes erasable values. A writer that was held up may come after an erasure. It then deletes its own object. */
+    void putValues(String name, byte[] object) throws IOException {
+        put(name, object, null);
+        deleteOlder(stem(name));
+    }
+
+    /** Deletes all but the current version of the highest generation. */
+    void deleteOlder(String stem) throws IOException {
+        List<Version> all = versions(stem);
+        String newest = all.stream()
+                .filter(version -> !version.deleteMarker())
+                .map(Version::name)
+                .reduce("", (older, newer) -> newer);
+        deleteValues(all.stream()
+                .filter(version -> !version.latest() || !version.name().equals(newest))
+                .toList());
+    }
+
+    /** Deletes versions that no lock should protect. */
+    void deleteValues(List<Version> versions) throws IOException {
+        List<Version> refused = bucket.deleteVersions(versions);
+        if (!refused.isEmpty()) {
+            throw new IOException(url() + " refuses to delete " + refused.get(0).name()
+                    + ". Allow s3:DeleteObjectVersion, and give the bucket no default retention");
         }
-        Point found = null;
-        for (long low = 0, high = last.number(); low < high; ) {
-            Point middle = point((low + high) / 2, LENGTH_MAX);
-            if (earlyEnough.test(middle)) {
-                found = middle;
-                low = middle.number() + 1;
-            } else {
-                high = middle.number();
-            }
-        }
-        return found;
-    }
-
-    // ---- Erasable values. Their name has the number of entries that the shard has after their step.
-
-    private static String valuesOf(int shard) {
-        return VALUES + shard + "/";
-    }
-
-    private static String valuesName(int shard, long end, long generation) {
-        return valuesOf(shard) + path(end) + String.format(Locale.ROOT, "-%09d", generation);
-    }
-
-    private static String withoutGeneration(String name) {
-        return name.substring(0, name.lastIndexOf('-') + 1);
-    }
-
-    void put(int shard, long end, Values values) throws IOException {
-        replace(valuesName(shard, end, 0), values);
-    }
-
-    /** A writer that was held up may come after an erasure. It then deletes its own object. */
-    private void replace(String name, Values values) throws IOException {
-        put(name, BucketFormat.encode(values), Duration.ZERO);
-        deleteOlder(withoutGeneration(name));
-    }
-
-    private void deleteOlder(String prefix) throws IOException {
-        SortedSet<String> names = new TreeSet<>();
-        bucket.versions(prefix, version -> names.add(version.name()));
-        for (String name : names.isEmpty() ? names : names.headSet(names.last())) {
-            bucket.delete(name);
-        }
-    }
-
-    private @Nullable String newestName(String prefix) throws IOException {
-        List<String> names = bucket.list(prefix, "", 1000);
-        return names.isEmpty() ? null : names.get(names.size() - 1);
-    }
-
-    /** Returns null if they were never written. An erasure may replace them at any time. */
-    @Nullable
-    Values values(int shard, long end, int limit) throws IOException {
-        for (String name = valuesName(shard, end, 0); name != null; ) {
-            byte[] object = read(name, limit);
-            if (object != null) {
-                return BucketFormat.values(name, object, limit);
-            }
-            String newest = newestName(withoutGeneration(name));
-            name = name.equals(newest) ? null : newest;
-        }
-        return null;
-    }
-
-    static CorruptionException missingValues(int shard, long end) {
-        return missing(valuesName(shard, end, 0));
-    }
-
-    /** Rewrites the object that has the first of some values, deletes all its versions, and takes its values from the set. */
-    void eraseFirst(int shard, SortedSet<Long> sequences) throws IOException {
-        String prefix = valuesOf(shard);
-        List<String> next = bucket.list(prefix, valuesName(shard, sequences.first(), 999_999_999), 1);
-        String name = next.isEmpty() ? null : newestName(withoutGeneration(next.get(0)));
-        byte[] object = name == null ? null : read(name, LENGTH_MAX);
-        Values values = name == null || object == null ? null : BucketFormat.values(name, object, LENGTH_MAX);
-        if (name == null || values == null || values.first() > sequences.first()) {
-            throw new IOException(url() + "/" + prefix + " has no object with the value of sequence "
-                    + sequences.first() + ". Run 'backup verify'");
-        }
-        long end = number(name, prefix, GENERATION);
-        if (values.present().keySet().removeAll(sequences.headSet(end))) {
-            long generation = Long.parseLong(name.substring(name.lastIndexOf('-') + 1));
-            replace(valuesName(shard, end, generation + 1), values);
-        } else {
-            deleteOlder(withoutGeneration(name));
-        }
-        sequences.headSet(end).clear();
-    }
-
-    /** Counts the versions with erasable values that a newer generation or version has replaced. */
-    long oldValues() throws IOException {
-        long[] count = {0};
-        String[] previous = {""};
-        bucket.versions(VALUES, version -> {
-            if (!version.deleteMarker()) {
-                String group = withoutGeneration(version.name());
-                count[0] += group.equals(previous[0]) ? 1 : 0;
-                previous[0] = group;
-            }
-        });
-        return count[0];
     }
 }

@@ -2,83 +2,121 @@ package io.blockdb.db.copies;
 
 import static io.blockdb.db.copies.BucketFormat.LENGTH_MAX;
 
+import io.blockdb.base.CorruptionException;
 import io.blockdb.db.BackupRefusedException;
-import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.copies.BucketFormat.End;
 import io.blockdb.db.copies.BucketFormat.Point;
 import io.blockdb.db.copies.BucketFormat.Shard;
 import io.blockdb.db.copies.BucketFormat.Step;
 import io.blockdb.db.copies.BucketFormat.Values;
-import io.blockdb.ledger.LedgerBlock;
-import io.blockdb.ledger.StoredValue;
+import io.blockdb.db.copies.PackFormat.Boundary;
+import io.blockdb.db.copies.PackFormat.PackHeader;
+import io.blockdb.db.copies.SourceLedgers.Slice;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a continuous backup. {@code ContinuousBackup} has the contract.
+ * Writes the steps and restore points of a continuous backup. {@code ContinuousBackup} has the contract.
  *
  * <ol>
  * <li>Take a closed cut. Write its new blocks as steps, and after each step its erasable values.
  * <li>If an erasure in the steps explains each missing value, write a restore point.
- * <li>Remove the values that these steps erase, and write another point that says so. Thus the newest point never
- *   lacks a value without its erasure.
+ * <li>Hand the erasures of that point to {@link BucketEraser}. When they are done, write another point that says so.
+ *   Thus the newest point never lacks a value without its erasure.
  * </ol>
  *
- * <p>Crashes: all state is in the bucket. A writer reads what follows the newest point, and adds missing values.
+ * <p>Crashes: all state is in the bucket. A writer reads what follows the newest point, and adds missing values. If
+ * that is damaged, it writes those blocks again as new steps, and asks for a pack in place of both.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: any thread. Methods that only report never wait for a request.
  */
 public final class BucketWriter {
-    private static final int STEP_BYTES = 4 << 20;
+    static final int STEP_BYTES = 4 << 20;
+
+    private static final int CUTS_MAX = 10;
 
     private final BucketObjects objects;
-    private final List<BackupShard> shards;
-    private final BackupSource.Cuts cuts;
+    private final SourceLedgers ledgers;
+    private final BucketPolicy policy;
+    private final BackupHost host;
+    private final WriterLease lease;
+
+    /** Runs while packing is known to keep up. At all other times a new object gets the full lock. */
+    private final Countdown shortLocks;
+
+    private final AtomicLong restarts = new AtomicLong();
+    private final AtomicReference<@Nullable StepDamage> damage = new AtomicReference<>();
+
+    /** By shard: why its newest checkpoint lacks signatures. */
+    private final Map<Integer, String> unsigned = new ConcurrentSkipListMap<>();
 
     private boolean marked;
 
     /** Whether the bucket ends where the following fields say. A failed write may have happened or not. */
-    private boolean sure;
+    private volatile boolean sure;
 
-    private @Nullable Point point;
+    private volatile @Nullable Point point;
+    private long points;
     private long steps;
     private List<End> ends;
-    private List<BucketErasures> erasures;
-    private List<Long> erasedBelow = List.of();
+    private int version = BucketFormat.PLAIN;
 
-    public BucketWriter(BucketObjects objects, List<BackupShard> shards, BackupSource.Cuts cuts) {
+    /** Whether this writer has asked for the signatures of the newest point. */
+    private boolean signed;
+
+    private List<BucketErasures> erasures = List.of();
+    private @Nullable ErasureBatch batch;
+
+    /** The erasures in this many steps have reached the bucket, and these steps have so many entries. */
+    private long erasedSteps;
+
+    private List<Long> erasedEntries = List.of();
+    private volatile List<Long> erasedBelow = List.of();
+    private volatile long erasuresLeft;
+
+    /** The erased values that the bucket may still have at a point, by shard. The eraser owns the sets. */
+    record ErasureBatch(Point point, List<SequenceSet> shards, long size) {}
+
+    /** Says that packs must replace the first {@code steps} steps and their points. */
+    record StepDamage(long steps, String reason) {}
+
+    public BucketWriter(BucketObjects objects, SourceLedgers ledgers, BucketPolicy policy, BackupHost host) {
         this.objects = objects;
-        this.shards = shards;
-        this.cuts = cuts;
-        this.ends = Collections.nCopies(shards.size(), End.NONE);
-        this.erasures = noErasures();
-    }
-
-    private List<BucketErasures> noErasures() {
-        return Stream.generate(BucketErasures::new).limit(shards.size()).toList();
+        this.ledgers = ledgers;
+        this.policy = policy;
+        this.host = host;
+        this.lease = new WriterLease(objects, host, policy.clock());
+        this.shortLocks = new Countdown(policy.clock());
+        this.ends = Boundary.first(ledgers.count()).ends();
     }
 
     /** As {@code ContinuousBackup.copy}. */
-    public boolean copy() throws IOException {
-        if (!marked) {
-            objects.mark();
-            marked = true;
-        }
-        if (!sure) {
+    public synchronized boolean copy() throws IOException {
+        watch();
+        List<Long> cut = ledgers.cut();
+        if (!SourceLedgers.reaches(ends, cut) && !hasPoint()) {
             readBucket();
+            cut = ledgers.cut();
         }
-        List<Long> cut = cuts.take();
-        requireReached(ends, cut);
-        while (lacks(cut)) {
-            writeStep(cut);
+        ledgers.requireReached(ends, cut);
+        StepDamage found = damage.get();
+        // A pack needs at least one step, so a repair may need an empty one.
+        while (!SourceLedgers.reaches(ends, cut) || (found != null && steps < found.steps)) {
+            lease.renew();
+            writeStep(ledgers.read(ends, cut, STEP_BYTES));
         }
         if (erasures.stream().anyMatch(shard -> !shard.unexplained().isEmpty())) {
             return false;
@@ -87,157 +125,221 @@ public final class BucketWriter {
         return true;
     }
 
-    private boolean lacks(List<Long> cut) {
-        for (int shard = 0; shard < shards.size(); shard++) {
-            if (ends.get(shard).blocks() <= cut.get(shard)) {
-                return true;
-            }
+    /** As {@code ContinuousBackup.watch}. */
+    public synchronized void watch() throws IOException {
+        if (!sure || (lease.isDue() && (objects.lastPoint() != points - 1 || !hasPoint()))) {
+            readBucket();
         }
-        return false;
+        try {
+            lease.renew();
+        } catch (BackupInUseException overtaken) {
+            sure = false;
+            throw overtaken;
+        }
     }
 
-    private void writeStep(List<Long> cut) throws IOException {
-        List<List<LedgerBlock>> blocks = new ArrayList<>();
-        List<Values> values = new ArrayList<>();
-        int bytes = 0;
-        for (int shard = 0; shard < shards.size(); shard++) {
-            blocks.add(new ArrayList<>());
-            values.add(new Values(ends.get(shard).entries(), new TreeMap<>()));
-            bytes += read(shard, cut.get(shard) + 1, STEP_BYTES - bytes, blocks.get(shard), values.get(shard));
-        }
-        Step step = new Step(steps, blocks, bytes);
-        List<End> after = endsAfter(step);
-        Point before = point;
-        if (before != null && before.steps() == steps && !objects.has(before)) {
-            throw lost(before);
-        }
-        sure = false;
-        objects.put(step);
-        for (int shard = 0; shard < shards.size(); shard++) {
-            if (hasErasable(blocks.get(shard))) {
-                objects.put(shard, after.get(shard).entries(), values.get(shard));
-            }
-        }
-        add(step, values, after);
-        sure = true;
+    private boolean hasPoint() throws IOException {
+        Point known = point;
+        return known == null
+                || known.steps() < steps
+                || known.equals(BucketObjects.ifIntact(() -> objects.point(known.number(), LENGTH_MAX)));
     }
 
-    /** Reads the blocks that follow in a shard, and moves their erasable values out. Returns the bytes of both. */
-    private int read(int shard, long end, int room, List<LedgerBlock> blocks, Values values) throws IOException {
-        int bytes = 0;
-        for (long next = ends.get(shard).blocks(); next < end && bytes < room; ) {
-            for (byte[] frame : shards.get(shard).syncedFrames(next, end)) {
-                LedgerBlock block = LedgerBlock.received(label(shard), frame);
-                // Nothing removes a wrong block from the bucket.
-                block.checkEntriesRoot();
-                block.checkValues();
-                for (int i = 0; i < block.entryCount(); i++) {
-                    StoredValue value = block.saltLength(i) > 0 ? block.value(i) : StoredValue.ERASED;
-                    if (!value.isErased()) {
-                        values.present().put(block.header().firstSequence() + i, value);
-                        bytes += value.value().length;
-                    }
-                }
-                block.hideSaltedValues();
-                blocks.add(block);
-                bytes += block.frameLength();
-                next++;
-                if (bytes >= room) {
-                    break;
+    private void writeStep(Slice slice) throws IOException {
+        Step step = new Step(steps, slice.blocks(), slice.bytes());
+        try {
+            objects.put(BucketObjects.stepName(steps), BucketFormat.encode(step), lockedUntil(policy.stepLock()));
+            for (int shard = 0; shard < ledgers.count(); shard++) {
+                if (step.hasErasable(shard)) {
+                    String stem =
+                            BucketObjects.valuesStem(shard, step.end(shard).entries());
+                    // The values of a lost step may have this name.
+                    String taken = damage.get() == null ? null : objects.newestName(stem);
+                    objects.putValues(
+                            BucketObjects.nextName(stem, taken),
+                            BucketFormat.encode(slice.values().get(shard)));
                 }
             }
-        }
-        return bytes;
-    }
-
-    static boolean hasErasable(List<LedgerBlock> blocks) {
-        return blocks.stream().anyMatch(LedgerBlock::hasSaltedValues);
-    }
-
-    private List<End> endsAfter(Step step) throws BackupRefusedException {
-        requireShards(step.shards().size());
-        List<End> after = new ArrayList<>(ends);
-        for (int shard = 0; shard < shards.size(); shard++) {
-            for (LedgerBlock block : step.shards().get(shard)) {
-                if (!after.get(shard).isFollowedBy(block.header())) {
-                    throw otherHistory("block " + block.header().height() + " of " + label(shard)
-                            + " does not follow its block " + (after.get(shard).blocks() - 1));
-                }
-                after.set(shard, End.after(block));
+            add(step, slice.values(), slice.ends());
+        } finally {
+            if (steps == step.number()) {
+                sure = false;
             }
         }
-        return after;
     }
 
     private void add(Step step, List<Values> values, List<End> after) throws IOException {
-        for (int shard = 0; shard < shards.size(); shard++) {
+        for (int shard = 0; shard < ledgers.count(); shard++) {
             erasures.get(shard).add(step.shards().get(shard), values.get(shard));
         }
         ends = after;
         steps++;
+        countErasures();
     }
 
     /** Writes nothing if the newest point says the same. */
     private void writePoint() throws IOException {
         Point before = point;
-        boolean erased = erasuresLeft() == 0;
+        if (erasuresLeft == 0) {
+            erasedSteps = steps;
+            erasedEntries = ends.stream().map(End::entries).toList();
+        }
         List<Shard> parts = new ArrayList<>();
-        for (int shard = 0; shard < shards.size(); shard++) {
-            Shard old = before == null
-                    ? new Shard(End.NONE, 0, null)
-                    : before.shards().get(shard);
-            End end = ends.get(shard);
-            parts.add(new Shard(
-                    end, erased ? end.entries() : old.erasedBelow(), sign(shard, end.blocks(), old.checkpoint())));
+        for (int shard = 0; shard < ledgers.count(); shard++) {
+            Checkpoint older =
+                    before == null ? null : before.shards().get(shard).checkpoint();
+            parts.add(new Shard(ends.get(shard), erasedEntries.get(shard), sign(shard, older)));
         }
-        if (before == null || !before.shards().equals(parts)) {
-            long erasedSteps = erased ? steps : before == null ? 0 : before.erasedSteps();
-            Point next = new Point(before == null ? 0 : before.number() + 1, steps, erasedSteps, parts);
-            sure = false;
-            objects.put(next);
-            point = next;
-            sure = true;
-        }
-        erasedBelow = parts.stream().map(Shard::erasedBelow).toList();
-    }
-
-    /** A key that is out of order must not stop the backup. */
-    private @Nullable Checkpoint sign(int shard, long blocks, @Nullable Checkpoint older) throws IOException {
-        if (older != null && older.treeSize() == blocks) {
-            return older;
-        }
-        BackupSource.Signed signed = shards.get(shard).sign(blocks);
-        String note = signed.note();
-        try {
-            return note != null && signed.notSigned().isEmpty() ? Checkpoint.parse(note) : older;
-        } catch (MalformedException e) {
-            throw new IOException(label(shard) + " has sent no valid checkpoint: " + e.getMessage(), e);
-        }
-    }
-
-    /** As {@code ContinuousBackup.erase}. */
-    public void erase() throws IOException {
-        Point newest = point;
-        if (!sure || newest == null || newest.steps() < steps || erasuresLeft() == 0) {
-            return;
-        }
-        for (int shard = 0; shard < shards.size(); shard++) {
-            while (!erasures.get(shard).kept().isEmpty()) {
-                objects.eraseFirst(shard, erasures.get(shard).kept());
+        signed = true;
+        if (before == null
+                || before.steps() < steps
+                || before.version() < version
+                || !before.shards().equals(parts)) {
+            Point next = new Point(version, points, steps, erasedSteps, parts);
+            try {
+                objects.put(BucketObjects.pointName(points), BucketFormat.encode(next), lockedUntil(policy.stepLock()));
+                point = next;
+                points++;
+            } finally {
+                if (points == next.number()) {
+                    sure = false;
+                }
             }
         }
-        writePoint();
+        erasedBelow = erasedEntries;
+    }
+
+    /** A key that is out of order must not stop the backup. Missing signatures are asked for with each copy. */
+    private @Nullable Checkpoint sign(int shard, @Nullable Checkpoint older) throws IOException {
+        long blocks = ends.get(shard).blocks();
+        Checkpoint same = older != null && older.treeSize() == blocks ? older : null;
+        if (same != null && signed && !unsigned.containsKey(shard)) {
+            return same;
+        }
+        BackupSource.Signed answer = ledgers.shards().get(shard).sign(blocks);
+        if (answer.notSigned().isEmpty()) {
+            unsigned.remove(shard);
+        } else {
+            unsigned.put(shard, ledgers.label(shard) + ": " + answer.notSigned());
+        }
+        try {
+            String note = answer.note();
+            Checkpoint fresh = note == null ? null : Checkpoint.parse(note);
+            if (fresh == null || fresh.treeSize() != blocks) {
+                return older;
+            }
+            return same == null || !same.root().equals(fresh.root()) ? fresh : same.withSignaturesOf(fresh);
+        } catch (MalformedException e) {
+            throw new IOException(ledgers.label(shard) + " has sent no valid checkpoint: " + e.getMessage(), e);
+        }
+    }
+
+    /** Why the newest restore point lacks signatures, or null. */
+    public @Nullable String unsigned() {
+        return unsigned.values().stream().findFirst().orElse(null);
+    }
+
+    /** As {@code ContinuousBackup.release}. */
+    public synchronized void release() throws IOException {
+        sure = false;
+        lease.release();
+    }
+
+    // ---- Erasures
+
+    /** The erasures to carry out, or null. It is the same batch until it is finished, or the writer has started again. */
+    synchronized @Nullable ErasureBatch erasureBatch() {
+        Point newest = newest();
+        if (newest != null && batch == null && newest.steps() == steps && erasuresLeft > 0) {
+            batch = new ErasureBatch(
+                    newest, erasures.stream().map(shard -> shard.kept().drain()).toList(), erasuresLeft);
+        }
+        return newest == null ? null : batch;
+    }
+
+    synchronized void finish(ErasureBatch done) throws IOException {
+        if (done.equals(batch)) {
+            batch = null;
+            erasedSteps = done.point.steps();
+            erasedEntries = done.point.ends().stream().map(End::entries).toList();
+            countErasures();
+            Point newest = newest();
+            if (newest != null && newest.steps() == steps) {
+                writePoint();
+            }
+        }
+    }
+
+    private void countErasures() {
+        erasuresLeft = (batch == null ? 0 : batch.size)
+                + erasures.stream().mapToLong(shard -> shard.kept().size()).sum();
     }
 
     /** As {@code ContinuousBackup.erasuresLeft}. */
     public long erasuresLeft() {
-        return erasures.stream().mapToLong(shard -> shard.kept().size()).sum();
+        return erasuresLeft;
     }
 
     /** As {@code ContinuousBackup.erasedBelow}. */
     public List<Long> erasedBelow() {
         return erasedBelow;
     }
+
+    // ---- Packs
+
+    /** The newest restore point, or null while it is not certain that this writer may change the bucket. */
+    @Nullable
+    Point newest() {
+        return sure ? point : null;
+    }
+
+    /** Changes when another writer may have been at work. */
+    long restarts() {
+        return restarts.get();
+    }
+
+    /**
+     * Comes between reading a pack from the ledgers and writing it. The newest point then explains every value that the
+     * pack lacks, and keeps older releases out.
+     */
+    synchronized void preparePack() throws IOException {
+        version = BucketFormat.PACKED;
+        for (int cuts = 1; !copy(); cuts++) {
+            if (cuts == CUTS_MAX) {
+                throw new IOException("values are erased faster than a restore point can be written");
+            }
+        }
+    }
+
+    void allowShortLocks() {
+        shortLocks.start(policy.stepLock().dividedBy(4));
+    }
+
+    boolean hasShortLocks() {
+        return !shortLocks.hasEnded();
+    }
+
+    /** The end of the lock of an object that a pack will replace. */
+    @Nullable
+    Instant lockedUntil(Duration shortLock) {
+        return policy.until(hasShortLocks() ? shortLock : policy.lock());
+    }
+
+    @Nullable
+    StepDamage damage() {
+        return damage.get();
+    }
+
+    /** Asks for packs in place of all steps and points so far. */
+    synchronized void reportDamage(String reason) {
+        damage.set(new StepDamage(steps + 1, reason));
+    }
+
+    void repaired(StepDamage found) {
+        damage.compareAndSet(found, null);
+    }
+
+    // ---- Finding the end of the bucket
 
     /** As {@code ContinuousBackup.forget}. */
     public void forget() {
@@ -246,114 +348,141 @@ public final class BucketWriter {
 
     /** As {@code ContinuousBackup.follow}. */
     public void follow() throws IOException {
-        Point newest = objects.newestPoint();
+        Point newest = objects.intactPointBelow(Long.MAX_VALUE);
         if (newest != null) {
-            requireOurs(newest.ends());
+            ledgers.requireOurs(newest.ends());
             erasedBelow = newest.shards().stream().map(Shard::erasedBelow).toList();
         }
     }
 
-    /** Learns what this writer or another one has written since the fields were sure. */
+    /** Learns what this writer or another one has written, and what is lost. */
     private void readBucket() throws IOException {
+        sure = false;
         Point known = point;
-        Point newest = objects.newestPoint();
-        if (known != null && (newest == null || newest.number() < known.number())) {
-            throw lost(known);
+        if (!objects.isBackup()) {
+            checkNewBackup(known);
         }
-        if (newest != null && (known == null || newest.number() > known.number())) {
+        lease.requireFree();
+        PackCatalog packs = new PackCatalog(objects);
+        long last = objects.lastPoint();
+        Point newest = packs.newestPoint(any -> true);
+        if (known == null ? erasures.isEmpty() || newest != null : newest != null && newest.number() > known.number()) {
             startAt(newest);
         }
-        while (objects.hasStep(steps)) {
-            Step step = objects.step(steps, LENGTH_MAX);
-            List<End> after = endsAfter(step);
-            requireOurs(after);
-            List<Values> values = new ArrayList<>();
-            for (int shard = 0; shard < shards.size(); shard++) {
-                values.add(completeValues(shard, step.shards().get(shard), after.get(shard)));
+        points = Math.max(points, last + 1);
+        if (!marked) {
+            objects.mark();
+            marked = true;
+        }
+        readSteps();
+        if (packs.end() > steps) {
+            PackHeader header = packs.header(packs.all().iterator().next());
+            if (header != null) {
+                ledgers.requireOurs(header.end().ends());
             }
-            add(step, values, after);
+            steps = packs.end();
+            reportDamage("the restore points after its last pack are lost");
         }
-        sure = true;
-    }
-
-    private void startAt(Point newest) throws IOException {
-        requireOurs(newest.ends());
-        List<BucketErasures> open = noErasures();
-        for (long number = newest.erasedSteps(); number < newest.steps(); number++) {
-            Step step = objects.step(number, LENGTH_MAX);
-            requireShards(step.shards().size());
-            for (int shard = 0; shard < shards.size(); shard++) {
-                open.get(shard).add(step.shards().get(shard), null);
-            }
+        Point current = point;
+        if (points > (current == null ? 0 : current.number() + 1) || !hasPoint()) {
+            reportDamage(BucketObjects.pointName(points - 1) + " is missing or damaged");
         }
-        point = newest;
-        steps = newest.steps();
-        ends = newest.ends();
-        erasures = open;
-    }
-
-    /** Returns the values of the next step, and writes them if its writer did not get that far. */
-    private Values completeValues(int shard, List<LedgerBlock> blocks, End after) throws IOException {
-        Values values = new Values(ends.get(shard).entries(), new TreeMap<>());
-        if (!hasErasable(blocks)) {
-            return values;
-        }
-        Values stored = objects.values(shard, after.entries(), LENGTH_MAX);
-        if (stored != null) {
-            return stored;
-        }
-        read(shard, after.blocks(), Integer.MAX_VALUE, new ArrayList<>(), values);
-        objects.put(shard, after.entries(), values);
-        return values;
-    }
-
-    /** Throws unless the ledgers have the blocks with which the bucket ends. The cut is newer than these blocks. */
-    private void requireOurs(List<End> inBucket) throws IOException {
-        requireShards(inBucket.size());
-        requireReached(inBucket, cuts.take());
-        for (int shard = 0; shard < shards.size(); shard++) {
-            End end = inBucket.get(shard);
-            if (end.blocks() > 0) {
-                long height = end.blocks() - 1;
-                LedgerBlock own = LedgerBlock.received(
-                        label(shard),
-                        shards.get(shard).syncedFrames(height, height + 1).get(0));
-                if (!own.hash().equals(end.lastHash())) {
-                    throw otherHistory("its block " + height + " has the hash " + end.lastHash() + ", and that of "
-                            + label(shard) + " has " + own.hash());
+        for (int shard = 0; shard < ledgers.count(); shard++) {
+            String after = BucketObjects.valuesStem(shard, ends.get(shard).entries() + 1);
+            for (String name : objects.names(BucketObjects.valuesOf(shard), after, 1)) {
+                if (objects.nextStep(steps) != steps) {
+                    reportDamage("the step of " + name + " is missing or damaged");
                 }
             }
         }
+        lease.renew();
+        restarts.incrementAndGet();
+        sure = true;
     }
 
-    private void requireReached(List<End> inBucket, List<Long> cut) throws BackupRefusedException {
-        for (int shard = 0; shard < shards.size(); shard++) {
-            if (inBucket.get(shard).blocks() > cut.get(shard) + 1) {
-                throw otherHistory("it has " + inBucket.get(shard).blocks() + " blocks, and " + label(shard)
-                        + " has only " + (cut.get(shard) + 1));
+    private void checkNewBackup(@Nullable Point known) throws IOException {
+        if (known != null) {
+            throw new BackupRefusedException(objects.url() + " has lost restore point " + known.number()
+                    + " and all other objects: they were deleted, or a disk is not mounted. Bring them back, or choose"
+                    + " another prefix or directory");
+        }
+        host.beforeNewBackup();
+        String unfit = objects.bucket().selfTest(BucketObjects.VALUES);
+        if (unfit != null) {
+            throw new BackupRefusedException(unfit);
+        }
+    }
+
+    /** The erasures that a point has not carried out come from the ledgers, because its steps may be packed or lost. */
+    private void startAt(@Nullable Point newest) throws IOException {
+        Boundary start = newest == null ? Boundary.first(ledgers.count()) : Boundary.after(newest);
+        ledgers.requireOurs(start.ends());
+        List<BucketErasures> open =
+                Stream.generate(BucketErasures::new).limit(ledgers.count()).toList();
+        List<End> read = new ArrayList<>();
+        for (int shard = 0; shard < ledgers.count(); shard++) {
+            long done = newest == null ? 0 : newest.shards().get(shard).erasedBelow();
+            read.add(ledgers.endBefore(shard, done, start.ends().get(shard)));
+        }
+        List<Long> erased = read.stream().map(End::entries).toList();
+        while (!End.isWithin(start.ends(), read)) {
+            Slice slice = ledgers.read(read, SourceLedgers.sizes(start.ends()), STEP_BYTES);
+            for (int shard = 0; shard < ledgers.count(); shard++) {
+                open.get(shard).add(slice.blocks().get(shard), null);
+            }
+            read = slice.ends();
+        }
+        point = newest;
+        points = start.points();
+        steps = start.steps();
+        ends = start.ends();
+        version = Math.max(version, newest == null ? 0 : newest.version());
+        signed = false;
+        erasures = open;
+        batch = null;
+        erasedSteps = newest == null ? 0 : newest.erasedSteps();
+        erasedEntries = erased;
+        countErasures();
+    }
+
+    /** Reads the steps that no point covers yet. */
+    private void readSteps() throws IOException {
+        for (long next; (next = objects.nextStep(steps)) != Long.MAX_VALUE; ) {
+            long number = next;
+            Step step = BucketObjects.ifIntact(() -> objects.step(number, LENGTH_MAX));
+            if (step != null) {
+                ledgers.requireOurs(IntStream.range(0, step.shards().size())
+                        .mapToObj(step::end)
+                        .toList());
+            }
+            List<End> after = step == null || number > steps ? null : step.endsAfter(ends);
+            if (step != null && after != null) {
+                add(step, completeValues(step, after), after);
+            } else {
+                String first = BucketObjects.stepName(steps);
+                steps = number + 1;
+                reportDamage(first + " or a step before it is missing or damaged");
             }
         }
     }
 
-    private void requireShards(int count) throws BackupRefusedException {
-        if (count != shards.size()) {
-            throw otherHistory("its number of ledgers is " + count + ", not " + shards.size());
+    /** Returns the values of the next step, and writes them if its writer did not get that far. */
+    private List<Values> completeValues(Step step, List<End> after) throws IOException {
+        List<Values> all = new ArrayList<>();
+        for (int shard = 0; shard < ledgers.count(); shard++) {
+            try {
+                all.add(objects.values(step, shard, LENGTH_MAX));
+            } catch (CorruptionException missingOrDamaged) {
+                String stem = BucketObjects.valuesStem(shard, after.get(shard).entries());
+                // The name comes first. If another writer erases a value meanwhile, it takes this name or a higher one.
+                String name = BucketObjects.nextName(stem, objects.newestName(stem));
+                Values own = ledgers.read(ends, SourceLedgers.sizes(after), Integer.MAX_VALUE)
+                        .values()
+                        .get(shard);
+                objects.putValues(name, BucketFormat.encode(own));
+                all.add(own);
+            }
         }
-    }
-
-    private String label(int shard) {
-        return shards.size() == 1 ? "this ledger" : "shard " + shard;
-    }
-
-    private BackupRefusedException otherHistory(String difference) {
-        return new BackupRefusedException(objects.url() + " holds another history: " + difference
-                + ". It belongs to another database, or this one was restored to an earlier state."
-                + " Choose another prefix or directory");
-    }
-
-    private BackupRefusedException lost(Point known) {
-        return new BackupRefusedException(objects.url() + " has lost restore point " + known.number()
-                + ": objects were deleted, or a disk is not mounted. Bring them back, or choose another prefix or"
-                + " directory");
+        return all;
     }
 }

@@ -9,23 +9,26 @@ import io.blockdb.db.copies.BucketFormat.Values;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.ErasuresTable;
 import io.blockdb.db.signing.CheckpointSignatures;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.BlockEntry;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.StoredValue;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.TreeSet;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,12 +38,20 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread.
  */
 final class LedgerRestoreWriter implements Closeable {
+    /** The reasons of the erasures that a restore adds. */
+    private static final String LOST = "lost";
+
+    private static final String UNPROVED = "erased in a block that was not restored";
+    private static final int ERASURES_PER_BLOCK = 100;
+
     private final FileSystem fileSystem;
     private final DataDirectory directory;
     private final Ledger ledger;
     private final long lastHeight;
     private final long lastTime;
-    private final NavigableSet<Long> erasedLater = new TreeSet<>();
+    private final BucketErasures erasures = new BucketErasures();
+    private final SequenceSet erasedLater = new SequenceSet();
+    private final SequenceSet erasedUnproved = new SequenceSet();
     private End end = End.NONE;
     private long erased;
 
@@ -63,35 +74,139 @@ final class LedgerRestoreWriter implements Closeable {
         }
     }
 
+    boolean wants(BlockHeader header) {
+        return header.height() <= lastHeight && header.timestamp() <= lastTime;
+    }
+
+    /** Lets an audit check the blocks that an interrupted restore has written, and goes on after them. */
+    void resume(BucketAudit audit, int shard) throws IOException {
+        if (ledger.head() == null) {
+            return;
+        }
+        try (LedgerCursor cursor = ledger.blocksFrom(Ledger.GENESIS)) {
+            for (LedgerBlock block; (block = cursor.next()) != null; ) {
+                Values values = new Values(block.header().firstSequence());
+                for (int i = 0; i < block.entryCount(); i++) {
+                    if (!wants(block.header())) {
+                        noteLater(BucketErasures.erasedBy(block.leaf(i)));
+                    } else if (block.saltLength(i) > 0 && !block.value(i).isErased()) {
+                        values.present().put(values.first() + i, block.value(i));
+                    }
+                }
+                if (wants(block.header())) {
+                    audit.replay(shard, block, values);
+                    note(block, values);
+                }
+            }
+        }
+    }
+
+    private void note(LedgerBlock block, Values values) throws IOException {
+        erased += erasures.add(List.of(block), values);
+        end = End.after(block);
+    }
+
+    /** Returns whether the ledger has the erased value, and no erasure for it yet. */
+    private boolean noteLater(long target) {
+        if (target < 0 || target >= end.entries()) {
+            return false;
+        }
+        erasures.unexplained().remove(target);
+        return erasedLater.add(target);
+    }
+
     void take(LedgerBlock block, Values values) throws IOException {
         BlockHeader header = block.header();
-        boolean wanted = header.height() <= lastHeight && header.timestamp() <= lastTime;
+        boolean wanted = wants(header);
         List<BlockEntry> entries = new ArrayList<>();
         for (int i = 0; i < block.entryCount(); i++) {
-            long target = BucketErasures.erasedBy(block.leaf(i));
             if (wanted) {
                 entries.add(entry(block.leafBytes(i), BucketLedgerVerifier.valueOf(block, i, values)));
-                erased += target >= 0 ? 1 : 0;
-            } else if (target >= 0 && target < end.entries()) {
+            } else if (noteLater(BucketErasures.erasedBy(block.leaf(i)))) {
                 entries.add(entry(block.leafAlone(i), block.value(i)));
-                erasedLater.add(target);
             }
         }
         if (wanted) {
             ledger.append(header, entries, block.position());
-            end = End.after(block);
-        } else if (!entries.isEmpty()) {
-            appendErasures(entries, header);
+            note(block, values);
         } else if (end.blocks() == 0) {
             throw new IllegalArgumentException("the ledger began after that time, so there is nothing to restore");
+        } else {
+            appendErasures(entries, header.timestamp());
         }
+    }
+
+    /** Notes the erasure that an entry of an unproved block may be. */
+    void takeUnproved(EntryLeaf leaf) {
+        long target = BucketErasures.erasedBy(leaf);
+        if (target >= 0 && target < end.entries()) {
+            erasedUnproved.add(target);
+        }
+    }
+
+    /**
+     * Appends an erasure for each missing value that has none, and reports those that no block has erased.
+     *
+     * @param obey whether an unproved erasure also removes a value that the backup still has
+     */
+    void explainMissing(int shard, boolean obey, LossReport losses) throws IOException {
+        SequenceSet missing = erasures.unexplained();
+        LongUnaryOperator next =
+                from -> Math.min(missing.next(from), obey ? erasedUnproved.next(from) : SequenceSet.NONE);
+        ledger.sync();
+        List<BlockEntry> entries = new ArrayList<>();
+        LedgerBlock block = null;
+        for (long sequence = next.applyAsLong(0);
+                sequence != SequenceSet.NONE;
+                sequence = next.applyAsLong(sequence + 1)) {
+            block = block != null && block.holds(sequence) ? block : ledger.blockOfSequence(sequence);
+            int index = (int) (sequence - block.header().firstSequence());
+            EntryLeaf leaf = block.leaf(index);
+            boolean present = leaf.saltLength() > 0
+                    && !block.value(index).isErased()
+                    && !erasures.kept().contains(sequence);
+            if ((present || missing.contains(sequence)) && erasedLater.add(sequence)) {
+                boolean lost = !erasedUnproved.contains(sequence);
+                if (lost) {
+                    losses.value(shard, sequence, leaf);
+                }
+                entries.add(erasure(sequence, leaf, lost ? LOST : UNPROVED));
+            }
+            if (entries.size() == ERASURES_PER_BLOCK) {
+                appendErasures(entries, 0);
+                entries = new ArrayList<>();
+            }
+        }
+        appendErasures(entries, 0);
+    }
+
+    private static BlockEntry erasure(long sequence, EntryLeaf erased, String reason) {
+        byte[] none = {};
+        byte[] value = ErasuresTable.value(erased.table(), erased.key(), reason);
+        byte[] leaf = EntryLeaf.encode(
+                EntryLeaf.KIND_PUT,
+                none,
+                SystemTables.ERASURES,
+                SystemTables.erasureKey(sequence),
+                value,
+                none,
+                0,
+                false);
+        return entry(leaf, new StoredValue(value, none));
+    }
+
+    void sync() throws IOException {
+        ledger.sync();
     }
 
     private static BlockEntry entry(byte[] leaf, StoredValue value) {
         return new BlockEntry(leaf, MerkleTree.leafHash(leaf).toBytes(), value);
     }
 
-    private void appendErasures(List<BlockEntry> entries, BlockHeader original) throws IOException {
+    private void appendErasures(List<BlockEntry> entries, long time) throws IOException {
+        if (entries.isEmpty()) {
+            return;
+        }
         MerkleTree tree = new MerkleTree();
         entries.forEach(entry -> tree.append(MerkleTree.leafHash(entry.leaf())));
         LedgerPoint head = Objects.requireNonNull(ledger.head());
@@ -99,8 +214,8 @@ final class LedgerRestoreWriter implements Closeable {
                 entries.size(),
                 head.blocks(),
                 head.entries(),
-                original.timestamp(),
-                original.ledgerId(),
+                Math.max(time, head.timestamp()),
+                ledger.ledgerId(),
                 head.lastHash(),
                 tree.root());
         ledger.append(header, entries, head.position());
@@ -111,8 +226,8 @@ final class LedgerRestoreWriter implements Closeable {
         return end;
     }
 
-    /** Sequences of the values that later blocks have erased. */
-    NavigableSet<Long> erasedLater() {
+    /** Sequences of the values that the added blocks erase. */
+    SequenceSet erasedLater() {
         return erasedLater;
     }
 

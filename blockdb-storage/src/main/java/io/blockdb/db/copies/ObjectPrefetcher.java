@@ -41,19 +41,17 @@ final class ObjectPrefetcher<T> implements AutoCloseable {
         this.size = size;
     }
 
-    /** The number of the object that {@link #next} returns. */
-    long position() {
-        return next;
-    }
-
     /** @param end the number of the first object that is not needed */
-    T next(long end) throws IOException {
+    T get(long wanted, long end) throws IOException {
+        if (wanted != next) {
+            coming.clear();
+            next = wanted;
+        }
         while (!large && coming.size() < AHEAD && next + coming.size() < end) {
             long number = next + coming.size();
             coming.add(CompletableFuture.supplyAsync(() -> readSmall(number), threads));
         }
-        T object = take();
-        next++;
+        T object = take(next++);
         large = size.applyAsInt(object) > SMALL;
         return object;
     }
@@ -66,13 +64,13 @@ final class ObjectPrefetcher<T> implements AutoCloseable {
         }
     }
 
-    private T take() throws IOException {
+    private T take(long number) throws IOException {
         try {
             return coming.isEmpty()
-                    ? reader.read(next, BucketFormat.LENGTH_MAX)
+                    ? reader.read(number, BucketFormat.LENGTH_MAX)
                     : coming.remove().join();
         } catch (CompletionException largeOrFailed) {
-            return reader.read(next, BucketFormat.LENGTH_MAX);
+            return reader.read(number, BucketFormat.LENGTH_MAX);
         }
     }
 

@@ -64,6 +64,11 @@ final class RestoreTarget {
         }
     }
 
+    /** Deletes the index that an earlier run has begun, because nothing has proved it. */
+    void deleteIndex(Path database) throws IOException {
+        deleteBelow(database.resolve("index"), "index", Set.of());
+    }
+
     /** Deletes files of an earlier run that this one cannot use. */
     private void deleteBelow(Path directory, String name, Set<String> wanted) throws IOException {
         if (!fileSystem.exists(directory)) {

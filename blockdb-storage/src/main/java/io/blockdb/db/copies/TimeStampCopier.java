@@ -6,73 +6,47 @@ import io.blockdb.bucket.Buckets;
 import io.blockdb.io.Environment;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the time stamps that a server keeps for ever, because nobody can make them again. They have the same names in a
  * data directory and in every backup. It does not check them; an audit does.
- *
- * <p>Threading: one thread.
  */
-public final class TimeStampCopier {
-    private static final String ANCHORS = "anchors/";
+final class TimeStampCopier {
+    static final String ANCHORS = "anchors/";
+    static final int LENGTH_MAX = 1 << 20;
+
     private static final Pattern NAME = Pattern.compile(ANCHORS + "[0-9a-f]+/stamps/[0-9]{16}");
-    private static final int LENGTH_MAX = 1 << 20;
 
-    private final Bucket to;
-    private final Duration lock;
-
-    /** What the target has. It is listed once, so a later copy of nothing new sends no request. */
-    private @Nullable Set<String> there;
-
-    /** @param lock how long the copies are locked, or zero */
-    public TimeStampCopier(Bucket to, Duration lock) {
-        this.to = to;
-        this.lock = lock;
-    }
+    private TimeStampCopier() {}
 
     /** Copies between two directories the stamps of the first blocks of a ledger. */
-    public static void between(Environment environment, Path from, Path to, LedgerId ledger, long blocks)
-            throws IOException {
-        new TimeStampCopier(Buckets.directory(environment, to), Duration.ZERO)
-                .copy(Buckets.directory(environment, from), ledger, blocks);
-    }
-
-    /** Copies the stamps of the first blocks of a ledger. */
-    void copy(Bucket from, LedgerId ledger, long blocks) throws IOException {
-        for (String name : names(from, ANCHORS + ledger + "/")) {
-            if (Long.parseLong(name.substring(name.lastIndexOf('/') + 1)) <= blocks) {
-                copy(from, name);
+    static void between(Environment environment, Path from, Path to, LedgerId ledger, long blocks) throws IOException {
+        Bucket source = Buckets.directory(environment, from);
+        Bucket target = Buckets.directory(environment, to);
+        Set<String> there = new HashSet<>(names(target));
+        for (String name : names(source)) {
+            byte[] stamp = there.contains(name) || !isOf(name, ledger, blocks) ? null : source.get(name, LENGTH_MAX);
+            if (stamp != null) {
+                target.put(name, stamp);
             }
         }
     }
 
-    /** Copies the stamps of all ledgers. */
-    public void copyAll(Bucket from) throws IOException {
-        for (String name : names(from, ANCHORS)) {
-            copy(from, name);
-        }
+    /** Whether a name is that of a stamp of the first blocks of a ledger. */
+    static boolean isOf(String name, LedgerId ledger, long blocks) {
+        return NAME.matcher(name).matches()
+                && name.startsWith(ANCHORS + ledger + "/")
+                && Long.parseLong(name.substring(name.lastIndexOf('/') + 1)) <= blocks;
     }
 
-    private static List<String> names(Bucket bucket, String prefix) throws IOException {
-        return bucket.list(prefix, "", Integer.MAX_VALUE).stream()
+    /** The names of the stamps of all ledgers. */
+    static List<String> names(Bucket bucket) throws IOException {
+        return bucket.list(ANCHORS, "", Integer.MAX_VALUE).stream()
                 .filter(NAME.asMatchPredicate())
                 .toList();
-    }
-
-    private void copy(Bucket from, String name) throws IOException {
-        if (there == null) {
-            there = new HashSet<>(names(to, ANCHORS));
-        }
-        byte[] stamp = there.contains(name) ? null : from.get(name, LENGTH_MAX);
-        if (stamp != null) {
-            to.putLocked(name, stamp, lock); // If another member was first, its stamp stays.
-            there.add(name);
-        }
     }
 }

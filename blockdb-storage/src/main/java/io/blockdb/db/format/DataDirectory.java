@@ -53,6 +53,9 @@ public final class DataDirectory implements Closeable {
     private static final Pattern OWNER_TEXT = Pattern.compile("process (\\d{1,18}) on host (.*)");
     private static final String MEMBER_MARK = "raft/PEER";
     private static final String PAST = "PAST";
+    /** The file in which a server remembers its continuous backup. */
+    public static final String BACKUP_WRITER = "BACKUP_WRITER";
+
     private static final String LOCK = "LOCK";
     private static final String OWNER = "OWNER";
     private static final String LEDGER = "ledger";
@@ -75,6 +78,7 @@ public final class DataDirectory implements Closeable {
             "PROBE",
             MemberList.FILE_NAME,
             MemberList.TEMPORARY_NAME,
+            BACKUP_WRITER,
             KnownBackups.FILE_NAME,
             KnownBackups.TEMPORARY_NAME,
             BackupFormat.FILE_NAME,

@@ -162,7 +162,7 @@ record HealthResource(
 
     private String backupState() {
         if (!backup.problem().isEmpty()) {
-            return backup.hasStopped() ? "stopped" : "failing";
+            return backup.hasStopped() ? "stopped" : backup.isWaiting() ? "waiting" : "failing";
         }
         return backup.isActive() ? "active" : "standby";
     }

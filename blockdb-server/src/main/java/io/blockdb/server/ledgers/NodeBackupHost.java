@@ -1,0 +1,121 @@
+package io.blockdb.server.ledgers;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.db.BackupRefusedException;
+import io.blockdb.db.copies.BackupHost;
+import io.blockdb.server.node.ClusterStatus;
+import io.blockdb.server.node.Node;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the continuous backup must know of this server.
+ *
+ * <p>Threading: any thread.
+ */
+final class NodeBackupHost implements BackupHost {
+    /** A member that knows packs repeats this question. An older one fails to read it. */
+    private static final String TOPIC = "backup-packs?";
+
+    private static final Duration ANSWER_PATIENCE = Duration.ofSeconds(2);
+
+    private final Node node;
+    private final boolean clustered;
+    private final Path directory;
+    private final String url;
+    private volatile boolean remembered;
+
+    /**
+     * @param id random, so that a restored directory has another one
+     * @param url where the backup was last seen; empty if it never was
+     */
+    private record WriterFile(String id, String url) {}
+
+    NodeBackupHost(Node node, boolean clustered, Path dataDirectory, String url) {
+        this.node = node;
+        this.clustered = clustered;
+        this.directory = dataDirectory;
+        this.url = url;
+        node.answerAbout(TOPIC, CompletableFuture::completedFuture);
+    }
+
+    /** A restored cluster has another generation. A copied directory has another id or path. */
+    @Override
+    public String name() throws IOException {
+        if (!clustered) {
+            return "server " + file().id() + " on " + directory;
+        }
+        if (node.clusterRole() == null) {
+            throw new IOException("this server is not a member of its cluster now");
+        }
+        return "the cluster of generation " + node.generation();
+    }
+
+    @Override
+    public @Nullable String packsBlocked() {
+        byte[] question = TOPIC.getBytes(UTF_8);
+        List<ClusterStatus.Member> members = node.cluster().members();
+        for (ClusterStatus.Member member : members) {
+            if (!member.id().equals(node.nodeId())
+                    && !node.ask(member.id(), question)
+                            .handle((answer, failure) -> Arrays.equals(answer, question))
+                            .completeOnTimeout(false, ANSWER_PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                            .join()) {
+                return "member '" + member.id() + "' runs an older release, or does not answer. Upgrade or start it";
+            }
+        }
+        return members.isEmpty() ? "the members of the cluster are not known yet" : null;
+    }
+
+    @Override
+    public void beforeNewBackup() throws IOException {
+        if (file().url().equals(url)) {
+            throw new BackupRefusedException(url + " had the backup of this server, and is empty now: its objects were"
+                    + " deleted, or a disk is not mounted. Bring them back, or delete "
+                    + directory.resolve(FILE_NAME) + " to begin a new backup");
+        }
+    }
+
+    boolean hasSeenBackup() {
+        return remembered;
+    }
+
+    /** Records that the URL has a backup. */
+    void rememberBackup() throws IOException {
+        if (!remembered && !file().url().equals(url)) {
+            write(new WriterFile(file().id(), url));
+        }
+        remembered = true;
+    }
+
+    private synchronized WriterFile file() throws IOException {
+        Path path = directory.resolve(FILE_NAME);
+        List<String> lines = Files.exists(path)
+                ? new String(Files.readAllBytes(path), UTF_8).lines().toList()
+                : List.of();
+        return lines.size() >= 2
+                ? new WriterFile(lines.get(0), lines.get(1))
+                : write(new WriterFile(UUID.randomUUID().toString(), ""));
+    }
+
+    /** A torn write costs only a wait for the lease. */
+    private synchronized WriterFile write(WriterFile file) throws IOException {
+        Files.writeString(
+                directory.resolve(FILE_NAME),
+                file.id + "\n" + file.url + "\n",
+                StandardOpenOption.CREATE,
+                StandardOpenOption.TRUNCATE_EXISTING,
+                StandardOpenOption.SYNC);
+        return file;
+    }
+}

@@ -1,0 +1,23 @@
+package io.blockdb.db.copies;
+
+import io.blockdb.db.format.DataDirectory;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** What a continuous backup asks of the program that writes it. */
+@FunctionalInterface
+public interface BackupHost {
+    /** A file that a host may keep in the data directory. No backup copies it. */
+    String FILE_NAME = DataDirectory.BACKUP_WRITER;
+
+    /** Tells this database from its copies. All members of a cluster have the same name. */
+    String name() throws IOException;
+
+    /** Why packs must wait, or null. A member of a release without packs could not erase values in them. */
+    default @Nullable String packsBlocked() {
+        return null;
+    }
+
+    /** Is called before an empty bucket is claimed. Throws if the backup is known to have been there. */
+    default void beforeNewBackup() throws IOException {}
+}

@@ -1,0 +1,49 @@
+package io.blockdb.db.copies;
+
+import io.blockdb.base.ByteWriter;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * A short text in the bucket that changes. Each change has the next number, so only one of two writers succeeds. Notes
+ * are below {@code values/}, where every writer may delete.
+ *
+ * <p>Threading: any thread.
+ *
+ * @param number -1 if there is none yet
+ * @param text empty if there is none, or if it is damaged
+ */
+record BucketNote(String prefix, long number, String text) {
+    static final String WRITER = BucketObjects.VALUES + "writer/";
+    static final String MEMBERS = BucketObjects.VALUES + "members/";
+
+    private static final int KIND = 'N';
+    private static final int LENGTH_MAX = 1 << 20;
+
+    static BucketNote read(BucketObjects objects, String prefix) throws IOException {
+        for (List<String> first = objects.names(prefix, "", 1); !first.isEmpty(); ) {
+            String newest = first.get(0);
+            String text = BucketObjects.ifIntact(() -> objects.load(
+                    newest,
+                    LENGTH_MAX,
+                    (name, object) ->
+                            BucketFormat.open(name, KIND, object, LENGTH_MAX).text()));
+            if (text == null) {
+                first = objects.names(prefix, "", 1); // Its writer may have replaced it.
+            }
+            if (first.contains(newest)) {
+                return new BucketNote(
+                        prefix, BucketObjects.reversed(BucketObjects.number(newest)), text == null ? "" : text);
+            }
+        }
+        return new BucketNote(prefix, -1, "");
+    }
+
+    /** Writes the next note. Older ones do no harm, so the bucket may refuse to delete them. */
+    void replace(BucketObjects objects, String newText) throws IOException {
+        String name =
+                BucketObjects.withGeneration(prefix + BucketObjects.path(BucketObjects.reversed(number + 1)) + "-", 0);
+        objects.put(name, BucketFormat.seal(KIND, BucketFormat.PACKED, new ByteWriter(128).text(newText)), null);
+        objects.bucket().deleteVersions(objects.readableVersions(prefix, name, BucketObjects.PAGE));
+    }
+}

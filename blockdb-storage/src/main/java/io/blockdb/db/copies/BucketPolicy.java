@@ -1,0 +1,66 @@
+package io.blockdb.db.copies;
+
+import io.blockdb.bucket.Bucket.Version;
+import io.blockdb.io.Environment;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The times and sizes by which a continuous backup is locked and packed.
+ *
+ * @param lock how long a final pack is locked, or zero
+ * @param packSteps this many steps are packed without waiting for their age
+ * @param packBytes a pack is full at this size
+ * @param mergeCount this many interim packs are merged without waiting for their age
+ */
+public record BucketPolicy(Duration lock, InstantSource clock, int packSteps, int packBytes, int mergeCount) {
+    /** How long steps and points stay beside their pack. Shards can be restored to each of these points. */
+    static final Duration STEP_LIFE = Duration.ofDays(1);
+
+    static final Duration MERGE_AGE = Duration.ofDays(7);
+
+    static final InstantSource MACHINE =
+            () -> Instant.ofEpochMilli(Environment.system().clock().micros() / 1000);
+
+    /** The policy of a server. A pack is built in memory, so a small heap gets smaller packs. */
+    public static BucketPolicy of(Duration lock) {
+        long packBytes = Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 16);
+        return new BucketPolicy(lock, MACHINE, 1000, (int) packBytes, 48);
+    }
+
+    Duration stepLock() {
+        return min(lock, STEP_LIFE);
+    }
+
+    Duration packLock(boolean interim) {
+        return interim ? min(lock, MERGE_AGE.multipliedBy(2)) : lock;
+    }
+
+    /** When a lock ends that begins now; null for no lock. */
+    @Nullable
+    Instant until(Duration time) {
+        return time.isZero() ? null : clock.instant().plus(time);
+    }
+
+    /** At this age a step is packed, long before its lock ends. */
+    Duration packAge() {
+        return lock.isZero() ? Duration.ofHours(1) : min(lock.dividedBy(4), Duration.ofHours(1));
+    }
+
+    /** @param time of a block, in microseconds since the Unix epoch */
+    boolean isOlder(long time, Duration age) {
+        return clock.millis() - time / 1000 >= age.toMillis();
+    }
+
+    /** Whether a lock that began with a version has ended. A directory has no locks. */
+    boolean hasOutlived(Version version, Duration firstLock) {
+        Instant written = version.time();
+        return written == null || firstLock.isZero() || written.plus(firstLock).isBefore(clock.instant());
+    }
+
+    private static Duration min(Duration one, Duration other) {
+        return one.compareTo(other) < 0 ? one : other;
+    }
+}

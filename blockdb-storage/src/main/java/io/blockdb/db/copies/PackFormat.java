@@ -1,0 +1,125 @@
+package io.blockdb.db.copies;
+
+import static io.blockdb.db.copies.BucketFormat.LENGTH_MAX;
+
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.db.copies.BucketFormat.End;
+import io.blockdb.db.copies.BucketFormat.Point;
+import io.blockdb.db.copies.BucketFormat.Values;
+import io.blockdb.proof.ShardLayout;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/** The bytes of a pack, and of the object with its erasable values. docs/formats.md describes them. */
+final class PackFormat {
+    private static final int HEADER = 'H';
+
+    private PackFormat() {}
+
+    /** A place between two steps: how many steps and restore points come before it, and where the ledgers end. */
+    record Boundary(long steps, long points, List<End> ends) {
+        static Boundary first(int shards) {
+            return new Boundary(0, 0, Collections.nCopies(shards, End.NONE));
+        }
+
+        static Boundary after(Point point) {
+            return new Boundary(point.steps(), point.number() + 1, point.ends());
+        }
+
+        long entries(int shard) {
+            return ends.get(shard).entries();
+        }
+    }
+
+    /** Both objects of a pack begin with it, so either says how to write the other again. */
+    record PackHeader(Boundary start, Boundary end, List<Point> points) {}
+
+    /** The erasable values of a pack, by shard. */
+    record PackValues(PackHeader header, List<Values> shards) {}
+
+    /** Joins a header and parts that have their own checksums. */
+    static byte[] encode(PackHeader header, List<byte[]> parts) {
+        ByteWriter body = new ByteWriter(1024).varint(parts.size());
+        for (Boundary boundary : List.of(header.start, header.end)) {
+            body.varint(boundary.steps).varint(boundary.points).varint(boundary.ends.size());
+            boundary.ends.forEach(end -> BucketFormat.write(end, body));
+        }
+        header.points.forEach(point -> body.varint(point.number()).sized(BucketFormat.encode(point)));
+        List<byte[]> all = new ArrayList<>(parts);
+        all.add(0, BucketFormat.seal(HEADER, BucketFormat.PACKED, body));
+        ByteBuffer out = ByteBuffer.allocate(
+                all.stream().mapToInt(part -> Integer.BYTES + part.length).sum());
+        all.forEach(part -> out.putInt(part.length).put(part));
+        return out.array();
+    }
+
+    static byte[] encode(PackValues values) {
+        return encode(
+                values.header, values.shards.stream().map(BucketFormat::encode).toList());
+    }
+
+    /** Splits an object into its header and its other parts. Of a damaged one it returns those that it can find. */
+    static List<byte[]> split(byte[] object) {
+        List<byte[]> parts = new ArrayList<>();
+        ByteBuffer in = ByteBuffer.wrap(object);
+        while (in.remaining() > Integer.BYTES) {
+            int length = in.getInt();
+            if (length <= 0 || length > in.remaining()) {
+                break;
+            }
+            parts.add(new byte[length]);
+            in.get(parts.get(parts.size() - 1));
+        }
+        return parts;
+    }
+
+    /** As {@link #split}, but throws unless all parts are there and have the right checksum. */
+    static List<byte[]> parts(String name, byte[] object) throws IOException {
+        List<byte[]> parts = split(object);
+        for (byte[] part : parts) {
+            BucketFormat.checkSum(name, part);
+        }
+        if (parts.isEmpty()
+                || BucketFormat.open(name, HEADER, parts.get(0), LENGTH_MAX).varint() != parts.size() - 1) {
+            throw new CorruptionException(name, 0, object.length, "the object ends after " + parts.size() + " parts");
+        }
+        return parts;
+    }
+
+    static PackHeader header(String name, PackRange range, byte[] part) throws IOException {
+        ByteReader in = BucketFormat.open(name, HEADER, part, LENGTH_MAX);
+        in.varint(); // The number of parts.
+        PackHeader header = new PackHeader(boundary(in), boundary(in), new ArrayList<>());
+        while (in.remaining() > 0) {
+            long number = in.varint();
+            header.points.add(BucketFormat.point(name, in.sized(), number, LENGTH_MAX));
+        }
+        if (header.start.steps != range.from() || header.end.steps != range.to()) {
+            throw in.corrupt(
+                    0, "expected the steps in its name, found " + header.start.steps + " to " + header.end.steps);
+        }
+        return header;
+    }
+
+    private static Boundary boundary(ByteReader in) throws CorruptionException {
+        Boundary boundary = new Boundary(in.varint(), in.varint(), new ArrayList<>());
+        for (int left = in.varint(ShardLayout.SHARDS_MAX, "shards"); left > 0; left--) {
+            boundary.ends.add(BucketFormat.end(in));
+        }
+        return boundary;
+    }
+
+    static PackValues values(String name, PackRange range, byte[] object) throws IOException {
+        List<byte[]> parts = parts(name, object);
+        PackValues values = new PackValues(header(name, range, parts.get(0)), new ArrayList<>());
+        for (byte[] part : parts.subList(1, parts.size())) {
+            values.shards.add(BucketFormat.values(name, part, LENGTH_MAX));
+        }
+        return values;
+    }
+}

@@ -1,0 +1,293 @@
+package io.blockdb.db.copies;
+
+import static io.blockdb.db.copies.BucketFormat.LENGTH_MAX;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.db.copies.BucketFormat.End;
+import io.blockdb.db.copies.BucketFormat.Step;
+import io.blockdb.db.copies.PackFormat.Boundary;
+import io.blockdb.db.copies.PackFormat.PackHeader;
+import io.blockdb.db.copies.PackFormat.PackValues;
+import io.blockdb.db.copies.SourceLedgers.Slice;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.StoredValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The packs as their writer knows them: which exist, which were compared with the ledgers, and which are damaged.
+ *
+ * <p>Threading: one thread, but any may call {@link #damage}.
+ */
+final class PackStore {
+    private final BucketObjects objects;
+    private final SourceLedgers ledgers;
+    private final BucketWriter writer;
+    private final BucketPolicy policy;
+
+    /** Headers without their points. */
+    private final Map<PackRange, PackHeader> bounds = new HashMap<>();
+
+    private final Set<PackRange> checked = new HashSet<>();
+
+    /** What is wrong, by the stem of the object. */
+    private final Map<String, String> damaged = new ConcurrentSkipListMap<>();
+
+    private volatile @Nullable String gap;
+    private @Nullable PackCatalog catalog;
+    private long listedAtRestart;
+
+    PackStore(BucketObjects objects, SourceLedgers ledgers, BucketWriter writer, BucketPolicy policy) {
+        this.objects = objects;
+        this.ledgers = ledgers;
+        this.writer = writer;
+        this.policy = policy;
+    }
+
+    PackCatalog catalog() throws IOException {
+        PackCatalog known = catalog;
+        return known == null || listedAtRestart != writer.restarts() ? list() : known;
+    }
+
+    /** Lists the packs again, and notes those that are missing or hidden. */
+    PackCatalog list() throws IOException {
+        catalog = null;
+        listedAtRestart = writer.restarts();
+        PackCatalog fresh = new PackCatalog(objects);
+        Set<String> sound = new HashSet<>();
+        for (String prefix : fresh.all().isEmpty() ? List.<String>of() : List.of(PackRange.PACKS, PackRange.VALUES)) {
+            sound.addAll(objects.names(prefix, "", Integer.MAX_VALUE));
+            objects.versions(prefix).stream()
+                    .filter(version -> !version.latest() && !version.deleteMarker())
+                    .forEach(version -> sound.remove(version.name()));
+        }
+        Set<String> stems = new HashSet<>();
+        String firstGap = null;
+        long end = 0;
+        for (PackRange range : fresh.live()) {
+            if (range.from() > end && firstGap == null) {
+                firstGap = "the pack of the steps " + end + " to " + (range.from() - 1) + " is missing";
+            }
+            end = range.to();
+            stems.addAll(List.of(range.blocks(), range.values()));
+        }
+        stems.stream()
+                .filter(stem -> !sound.contains(fresh.name(stem)))
+                .forEach(stem -> damaged.put(stem, fresh.name(stem) + " is missing or hidden"));
+        damaged.keySet().retainAll(stems);
+        bounds.keySet().retainAll(fresh.all());
+        checked.retainAll(new HashSet<>(fresh.live()));
+        gap = firstGap;
+        catalog = fresh;
+        return fresh;
+    }
+
+    /** One thing that is wrong with the packs, or null. */
+    @Nullable
+    String damage() {
+        return damaged.values().stream().findFirst().orElse(gap);
+    }
+
+    boolean isChecked(PackRange range) {
+        return checked.contains(range);
+    }
+
+    boolean isDamaged(PackRange range) {
+        return damaged.containsKey(range.blocks()) || damaged.containsKey(range.values());
+    }
+
+    void reportDamage(String stem, CorruptionException damage) {
+        damaged.put(stem, damage.file() + ": " + damage.reason());
+    }
+
+    /** Returns null, and notes the damage, if neither object can be read. */
+    @Nullable
+    PackHeader header(PackRange range) throws IOException {
+        PackHeader header = catalog().header(range);
+        if (header == null) {
+            for (String stem : List.of(range.blocks(), range.values())) {
+                damaged.put(stem, catalog().name(stem) + " is missing or damaged");
+            }
+        } else {
+            bounds.put(range, new PackHeader(header.start(), header.end(), List.of()));
+        }
+        return header;
+    }
+
+    /** As {@link #header}, for a caller that needs no points. */
+    @Nullable
+    PackHeader bounds(PackRange range) throws IOException {
+        return bounds.containsKey(range) ? bounds.get(range) : header(range);
+    }
+
+    /** Where the packs end, or null if the last one is damaged. */
+    @Nullable
+    Boundary end() throws IOException {
+        Set<PackRange> all = catalog().all();
+        if (all.isEmpty()) {
+            return Boundary.first(ledgers.count());
+        }
+        PackHeader last = bounds(all.iterator().next());
+        return last == null ? null : last.end();
+    }
+
+    /**
+     * The live packs that may have any of some numbers. A binary search reads few of them.
+     *
+     * @param measure how many such numbers come before a boundary, such as the entries of a shard
+     */
+    List<PackRange> having(SequenceSet numbers, ToLongFunction<Boundary> measure) throws IOException {
+        Boundary end = end();
+        return search(catalog().live(), numbers, measure, 0, end == null ? Long.MAX_VALUE : measure.applyAsLong(end));
+    }
+
+    private List<PackRange> search(
+            List<PackRange> packs, SequenceSet numbers, ToLongFunction<Boundary> measure, long low, long high)
+            throws IOException {
+        if (packs.isEmpty() || numbers.next(low) >= high) {
+            return List.of();
+        }
+        int middle = packs.size() / 2;
+        PackHeader header = bounds(packs.get(middle));
+        long from = header == null ? low : measure.applyAsLong(header.start());
+        long to = header == null ? high : measure.applyAsLong(header.end());
+        List<PackRange> found = new ArrayList<>(search(packs.subList(0, middle), numbers, measure, low, to));
+        if (numbers.next(from) < to) {
+            found.add(packs.get(middle));
+        }
+        found.addAll(search(packs.subList(middle + 1, packs.size()), numbers, measure, from, high));
+        return found;
+    }
+
+    /** Writes the objects of a pack that are missing or damaged, and reads both back. */
+    void write(PackBuilder pack, boolean interim) throws IOException {
+        PackHeader header = pack.finish();
+        PackRange range = new PackRange(header.start().steps(), header.end().steps(), interim);
+        PackCatalog before = catalog();
+        writer.preparePack();
+        catalog = null;
+        bounds.remove(range);
+        checked.remove(range);
+        if (!before.exists(range.values()) || damaged.containsKey(range.values())) {
+            objects.putValues(before.nextName(range.values()), pack.takeValues());
+            damaged.remove(range.values());
+        }
+        if (!before.exists(range.blocks()) || damaged.containsKey(range.blocks())) {
+            objects.put(before.nextName(range.blocks()), pack.takeBlocks(), policy.until(policy.packLock(interim)));
+            damaged.remove(range.blocks());
+        }
+        if (!check(range)) {
+            throw new IOException(objects.url() + " does not return the pack that was written: " + damage());
+        }
+    }
+
+    /** Whether no damage is known, and some packs were compared with the ledgers. Only then may they replace objects. */
+    boolean canReplace(List<PackRange> packs) throws IOException {
+        for (PackRange range : packs) {
+            if (!checked.contains(range) && !check(range)) {
+                return false;
+            }
+        }
+        return damage() == null;
+    }
+
+    /** Reads a pack, compares it with the ledgers, and returns whether it is right. */
+    boolean check(PackRange range) throws IOException {
+        checked.remove(range);
+        PackHeader header = null;
+        PackValues values = null;
+        try {
+            header = checkBlocks(range);
+        } catch (CorruptionException damage) {
+            reportDamage(range.blocks(), damage);
+        }
+        try {
+            values = catalog().values(range);
+        } catch (CorruptionException damage) {
+            reportDamage(range.values(), damage);
+        }
+        if (header == null || values == null) {
+            return false;
+        }
+        ledgers.requireOurs(header.end().ends());
+        if (!values.header().start().ends().equals(header.start().ends())
+                || !values.header().end().ends().equals(header.end().ends())
+                || !checkValues(range, values)) {
+            damaged.put(range.values(), catalog().name(range.values()) + " does not have the values of its pack");
+            return false;
+        }
+        return checked.add(range);
+    }
+
+    private PackHeader checkBlocks(PackRange range) throws IOException {
+        String name = catalog().name(range.blocks());
+        List<byte[]> parts = catalog().parts(range);
+        PackHeader header = PackFormat.header(name, range, parts.get(0));
+        List<End> ends = header.start().ends();
+        for (int i = 1; i < parts.size() && ends != null; i++) {
+            Step chunk = BucketFormat.step(name, parts.get(i), i - 1, LENGTH_MAX);
+            for (List<LedgerBlock> blocks : chunk.shards()) {
+                for (LedgerBlock block : blocks) {
+                    block.checkEntriesRoot();
+                    block.checkValues();
+                }
+            }
+            ends = chunk.endsAfter(ends);
+        }
+        if (!header.end().ends().equals(ends)) {
+            throw new CorruptionException(name, 0, 0, "its blocks are not those that its header names");
+        }
+        return header;
+    }
+
+    /** Also removes erased values, which a writer that was held up may have brought back. */
+    private boolean checkValues(PackRange range, PackValues stored) throws IOException {
+        List<End> last = stored.header().end().ends();
+        boolean erased = false;
+        for (List<End> ends = stored.header().start().ends(); !End.isWithin(last, ends); ) {
+            Slice slice = ledgers.read(ends, SourceLedgers.sizes(last), BucketWriter.STEP_BYTES);
+            for (int shard = 0; shard < ledgers.count(); shard++) {
+                Map<Long, StoredValue> own = slice.values().get(shard).present();
+                Map<Long, StoredValue> found = stored.shards()
+                        .get(shard)
+                        .present()
+                        .subMap(
+                                ends.get(shard).entries(),
+                                slice.ends().get(shard).entries());
+                if (!own.entrySet().stream().allMatch(value -> isSame(value.getValue(), found.get(value.getKey())))) {
+                    return false;
+                }
+                erased |= found.keySet().retainAll(own.keySet());
+            }
+            ends = slice.ends();
+        }
+        if (erased) {
+            writer.preparePack();
+            replaceValues(range, stored);
+        }
+        return true;
+    }
+
+    private static boolean isSame(StoredValue own, @Nullable StoredValue found) {
+        return found != null && Arrays.equals(own.value(), found.value()) && Arrays.equals(own.salt(), found.salt());
+    }
+
+    /** Writes the next generation of a pack's values, and deletes the others. */
+    void replaceValues(PackRange range, PackValues values) throws IOException {
+        PackCatalog known = catalog();
+        String name = known.nextName(range.values());
+        catalog = null;
+        objects.putValues(name, PackFormat.encode(values));
+        known.add(name);
+        catalog = known;
+    }
+}

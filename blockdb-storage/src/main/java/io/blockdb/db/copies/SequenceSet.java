@@ -1,0 +1,85 @@
+package io.blockdb.db.copies;
+
+import java.util.BitSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * A set of sequences as a sparse bitmap. Millions of neighbours take little more than one bit each.
+ *
+ * <p>Threading: one thread.
+ */
+final class SequenceSet {
+    /** What {@link #next} returns after the last sequence. */
+    static final long NONE = Long.MAX_VALUE;
+
+    private static final int PAGE = 4096;
+
+    private final NavigableMap<Long, BitSet> pages = new TreeMap<>();
+    private long size;
+
+    /** Returns whether it is new. */
+    boolean add(long sequence) {
+        if (contains(sequence)) {
+            return false;
+        }
+        pages.computeIfAbsent(sequence / PAGE, page -> new BitSet()).set((int) (sequence % PAGE));
+        size++;
+        return true;
+    }
+
+    /** Returns whether it was there. */
+    boolean remove(long sequence) {
+        if (!contains(sequence)) {
+            return false;
+        }
+        pages.computeIfPresent(sequence / PAGE, (page, bits) -> {
+            bits.clear((int) (sequence % PAGE));
+            return bits.isEmpty() ? null : bits;
+        });
+        size--;
+        return true;
+    }
+
+    void removeBelow(long end) {
+        for (long sequence = next(0); sequence < end; sequence = next(sequence)) {
+            remove(sequence);
+        }
+    }
+
+    /** Moves all sequences to a new set. */
+    SequenceSet drain() {
+        SequenceSet all = new SequenceSet();
+        all.pages.putAll(pages);
+        all.size = size;
+        pages.clear();
+        size = 0;
+        return all;
+    }
+
+    boolean contains(long sequence) {
+        BitSet bits = pages.get(sequence / PAGE);
+        return bits != null && bits.get((int) (sequence % PAGE));
+    }
+
+    /** The smallest sequence that is not below {@code from}, or {@link #NONE}. */
+    long next(long from) {
+        for (Map.Entry<Long, BitSet> page : pages.tailMap(from / PAGE).entrySet()) {
+            long first = page.getKey() * PAGE;
+            int bit = page.getValue().nextSetBit((int) Math.max(0, from - first));
+            if (bit >= 0) {
+                return first + bit;
+            }
+        }
+        return NONE;
+    }
+
+    long size() {
+        return size;
+    }
+
+    boolean isEmpty() {
+        return size == 0;
+    }
+}

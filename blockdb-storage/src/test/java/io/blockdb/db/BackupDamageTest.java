@@ -1,0 +1,232 @@
+package io.blockdb.db;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.db.BackupScene.Restored;
+import io.blockdb.db.RestoreRequest.Mode;
+import io.blockdb.testing.Sample;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Objects of a continuous backup are lost. A writer repairs them, or a salvage names exactly the loss. */
+class BackupDamageTest {
+    private static final String FIRST_PACK = "packs/final/0000000000000000-";
+
+    private enum Harm {
+        LOSE,
+        DAMAGE,
+        HIDE,
+        OVERWRITE;
+
+        void apply(MemoryBucket bucket, String name, Random random) {
+            switch (this) {
+                case LOSE -> bucket.lose(name);
+                case DAMAGE -> bucket.damage(name, random);
+                case HIDE -> bucket.overwrite(name, null, null);
+                case OVERWRITE -> bucket.overwrite(name, new byte[] {1}, null);
+            }
+        }
+    }
+
+    private interface Trial {
+        void run(String name, Harm harm) throws IOException;
+    }
+
+    /** A full run tries all cases, and the others a third. */
+    private static void forEachObjectAndHarm(BackupScene scene, Trial trial) {
+        List<String> names = scene.bucket.names("");
+        Harm[] harms = Harm.values();
+        for (long place : Sample.places(0, (long) names.size() * harms.length - 1, 3)) {
+            String name = names.get((int) place / harms.length);
+            Harm harm = harms[(int) place % harms.length];
+            assertDoesNotThrow(() -> trial.run(name, harm), harm + " " + name);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aWriterRepairsEachObject(int shards) throws IOException {
+        try (BackupScene scene = new BackupScene(shards).withAllKindsOfObjects()) {
+            forEachObjectAndHarm(scene, (name, harm) -> {
+                MemoryBucket bucket = scene.bucket.copy();
+                harm.apply(bucket, name, scene.random);
+                ContinuousBackup writer = scene.writer(bucket);
+                scene.settle(writer);
+                assertNull(writer.maintenance().damage());
+                scene.assertWhole(bucket);
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aSalvageNamesExactlyWhatEachObjectHad(int shards) throws IOException {
+        try (BackupScene scene = new BackupScene(shards).withAllKindsOfObjects()) {
+            forEachObjectAndHarm(scene, (name, harm) -> {
+                MemoryBucket bucket = scene.bucket.copy();
+                harm.apply(bucket, name, scene.random);
+                boolean gone = harm == Harm.LOSE || harm == Harm.DAMAGE;
+                Restored restored;
+                try {
+                    restored = scene.restore(bucket, gone ? Mode.SALVAGE : Mode.STRICT);
+                } catch (BackupRefusedException nothingIsLeft) {
+                    assertTrue(gone && name.startsWith(FIRST_PACK), nothingIsLeft::toString);
+                    return;
+                }
+                scene.assertExact(restored);
+                for (Map<String, String> line : restored.lost()) {
+                    if (line.get("lost").equals("object")) {
+                        assertEquals(
+                                name.replaceAll("-[0-9]{9}$", ""),
+                                line.get("name").replaceAll("-[0-9]{9}$", ""));
+                    }
+                }
+                if (name.startsWith("values/") || name.startsWith("packs/interim/")) {
+                    assertEquals(
+                            scene.blocks(), BackupScene.blocks(restored.result().report()));
+                }
+                if (restored.result().isReadOnly() && !name.startsWith("points/")) {
+                    refused("--salvage", () -> scene.restore(bucket, Mode.STRICT));
+                }
+            });
+        }
+    }
+
+    private static void refused(String reason, Executable action) {
+        String message = assertThrows(BackupRefusedException.class, action).getMessage();
+        assertTrue(message.contains(reason), message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    @Tag("full")
+    void aWriterRepairsManyObjectsAtOnceAndStillErases(int shards) throws IOException {
+        try (BackupScene scene = new BackupScene(shards, Duration.ofDays(20), 12_000)) {
+            ContinuousBackup writer = scene.backup;
+            scene.work(8, Duration.ofMinutes(11));
+            for (int round = 0; round < Sample.size("blockdb.backup.rounds", 4, 10); round++) {
+                scene.write();
+                writer.copy();
+                scene.erase(scene.random.nextInt(scene.kept.size()));
+                int oneIn = 1 + scene.random.nextInt(6);
+                for (String name : scene.bucket.list("", "CONTINUOUS", Integer.MAX_VALUE)) {
+                    if (scene.random.nextInt(oneIn) == 0) {
+                        Harm.values()[scene.random.nextInt(4)].apply(scene.bucket, name, scene.random);
+                    }
+                }
+                writer = scene.random.nextBoolean() ? writer : scene.writer(scene.bucket);
+                for (int month = 0; month < 2; month++) {
+                    scene.pass(Duration.ofDays(30));
+                    scene.settle(writer);
+                }
+                assertNull(writer.maintenance().damage());
+                assertEquals(0, writer.erasuresLeft());
+                scene.assertWhole(scene.bucket);
+            }
+        }
+    }
+
+    @Test
+    void anIdleWriterReportsALossUntilItIsRepaired() throws IOException {
+        try (BackupScene scene = new BackupScene(1).withAllKindsOfObjects()) {
+            scene.bucket.lose(scene.bucket.names(FIRST_PACK).get(0));
+            scene.bucket.hook((verb, name) -> {
+                if (verb.equals("put") && name.startsWith("packs/")) {
+                    throw new IOException("the bucket is full");
+                }
+            });
+            scene.pass(Duration.ofMinutes(10));
+            assertThrows(IOException.class, () -> scene.settle(scene.backup));
+            assertTrue(scene.backup.maintenance().damage().startsWith(FIRST_PACK));
+            scene.bucket.unhook();
+            scene.settle(scene.backup);
+            assertNull(scene.backup.maintenance().damage());
+            scene.assertWhole(scene.bucket);
+        }
+    }
+
+    @Test
+    void afterAllUnlockedObjectsAreDeletedASalvageTakesNewCredentials() throws IOException {
+        try (BackupScene scene = new BackupScene(1).withAllKindsOfObjects()) {
+            scene.bucket.loseUnlocked(scene.clock.instant());
+            Restored restored = scene.restore(scene.bucket, Mode.SALVAGE);
+            scene.assertExact(restored);
+            assertEquals(0, restored.result().lostEntries());
+            assertEquals(scene.kept.size() + 1, restored.result().lostValues());
+            assertEquals("_credentials", restored.lost("value", 0).get(0).get("table"));
+
+            restored.files().delete(BackupScene.RESTORED.resolve("PAST"));
+            Principals principals = scene.open(BackupScene.RESTORED, scene.options(restored.files()))
+                    .principals();
+            Principals.Issued token =
+                    principals.createToken(principals.named("root").id(), "new", 0, "");
+            assertNotNull(principals.byToken(token.text(), scene.now()));
+        }
+    }
+
+    @Test
+    void aSalvageEndsBeforeAnOpenTransactionThatHasLostAValue() throws IOException {
+        try (BackupScene scene = new BackupScene(2)) {
+            scene.write();
+            scene.backup.copy();
+            List<Long> before = scene.blocks();
+            List<Operation> part = List.of(
+                    new Operation.Put(BackupScene.PEOPLE, scene.newKey(BackupScene.PEOPLE, 1), new byte[] {1}, 0),
+                    new Operation.Prepare(
+                            "0".repeat(32), scene.shards.get(1).shard().layout().ledger(0), 1));
+            scene.shards.get(1).shard().write("", part, List.of(), null);
+            scene.backup.copy();
+            scene.bucket.lose(scene.bucket.names("values/1/").get(1));
+            Restored restored = scene.restore(scene.bucket, Mode.SALVAGE);
+            assertEquals(before, BackupScene.blocks(restored.result().report()));
+            scene.assertExact(restored);
+        }
+    }
+
+    @Test
+    void blocksThatTheKeyHasNotSignedAreRefusedOrDropped() throws IOException {
+        try (BackupScene scene = new BackupScene(1)) {
+            scene.work(2, Duration.ZERO);
+            scene.backup.release();
+            BlockDb keyless = scene.open(
+                    BackupScene.RESTORED,
+                    scene.options(scene.restore(scene.bucket, Mode.STRICT).files()));
+            ContinuousBackup other = new ContinuousBackup(
+                    scene.bucket,
+                    Duration.ZERO,
+                    List.of(keyless.shardBackups()),
+                    () -> List.of(keyless.snapshot().height()));
+            keyless.put("invoice".getBytes(UTF_8), "forged".getBytes(UTF_8));
+            BackupScene.Secret secret = scene.kept.get(0);
+            keyless.erase(BackupScene.PEOPLE, secret.key(), secret.sequence(), "forged", "");
+            other.copy();
+            assertNotNull(other.maintenance().unsigned());
+            refused("--drop-unsigned", () -> scene.restore(scene.bucket, Mode.STRICT));
+
+            keyless.replaceLostKey();
+            other.copy();
+            refused("0 of the given signers", () -> scene.restore(scene.bucket, Mode.STRICT));
+            Restored restored = scene.restore(scene.bucket, Mode.DROP_UNSIGNED);
+            assertEquals("forged", restored.lost("entry", 0).get(0).get("value"));
+            BlockDb db = scene.open(
+                    BackupScene.RESTORED, scene.options(restored.files()).withReadOnly(true));
+            assertEquals(scene.blocks(), List.of(db.stats().blocks()));
+            assertArrayEquals(secret.bytes(), db.get(BackupScene.PEOPLE, secret.key()));
+        }
+    }
+}

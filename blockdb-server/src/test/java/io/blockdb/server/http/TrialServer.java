@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 public final class TrialServer implements AutoCloseable {
     /** Methods that concern the node itself, not its database. */
     private static final Set<String> OF_ITSELF = Set.of(
+            "clocks",
             "shards",
             "status",
             "cluster",

@@ -118,8 +118,12 @@ final class Membership {
         MemberInfo own = peerDirectory.self();
         MemberInfo newcomer = peerDirectory.infoAt(raftAddress);
         if (newcomer == null) {
-            throw new MemberRefusedException("no server answers at " + raftAddress
-                    + "; start it there with --join, and it becomes a member by itself");
+            String refusal = peerDirectory.refusalAt(raftAddress);
+            throw new MemberRefusedException(
+                    refusal != null
+                            ? raftAddress + ": " + refusal
+                            : "no server answers at " + raftAddress
+                                    + "; start it there with --join, and it becomes a member by itself");
         }
         if (!newcomer.nodeId().equals(nodeId)) {
             throw new MemberRefusedException(
@@ -136,7 +140,10 @@ final class Membership {
                 MemberInfo now = peerDirectory.infoAt(raftAddress);
                 throw new MemberRefusedException(
                         "'" + nodeId + "' did not join within " + CHANGE_MILLIS / 1000 + " seconds"
-                                + (now == null ? ": it does not answer any more" : "; it may still be copying blocks"));
+                                + (now == null
+                                        ? ": it does not answer any more"
+                                        : "; it may still be copying blocks. It says: "
+                                                + now.details().problem()));
             }
             pause();
         }
@@ -192,6 +199,40 @@ final class Membership {
     }
 
     // ---- Changing, on the leader
+
+    /**
+     * Hands over a lead for which this member is not fit. Ratis refuses a transfer until the first entry of the term and
+     * each change of the members are committed, which a disk that hangs prevents. Only stepping down would not do,
+     * because the former leader usually wins again.
+     */
+    void giveUpLead(boolean diskHangs) {
+        try {
+            if (diskHangs) {
+                nominateSuccessor();
+            } else {
+                transferLeadership(false);
+            }
+        } catch (IOException e) {
+            LOG.warn("this member cannot lead and cannot hand over yet: {}", e.getMessage());
+        }
+    }
+
+    /** This member cannot store a vote, so the others must be a majority without it. */
+    private void nominateSuccessor() throws IOException {
+        List<MemberInfo> others = peerDirectory.fetchAll();
+        if (2 * others.size() <= group.peers().size()) {
+            return;
+        }
+        for (MemberInfo other : others) {
+            RaftPeer follower = group.find(other.nodeId());
+            if (follower != null
+                    && other.details().canLead()
+                    && group.isElected()
+                    && group.nominate(follower.getId())) {
+                return;
+            }
+        }
+    }
 
     /**
      * Hands the lead to another member, if this one has it and another one answers. Ratis would wait for seconds for a

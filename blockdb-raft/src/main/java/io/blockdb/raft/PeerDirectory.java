@@ -105,6 +105,12 @@ final class PeerDirectory {
                 .collect(Collectors.joining());
     }
 
+    /** Why the last call to an address has failed although a server runs there; else null. */
+    @Nullable
+    String refusalAt(String address) {
+        return refusals.get(address);
+    }
+
     private String whySilent(RaftPeer member) {
         String problem = successors.getOrDefault(member.getId(), "");
         return problem.isEmpty() ? refusals.getOrDefault(member.getAddress(), MemberStatus.SILENT) : problem;

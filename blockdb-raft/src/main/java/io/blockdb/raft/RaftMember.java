@@ -357,12 +357,8 @@ public final class RaftMember implements AutoCloseable {
 
     /** A leader with a full or slow disk would hold up the writes of all members. */
     private void stepDownIfUnhealthy() {
-        try {
-            if (group.leads() && !canLead()) {
-                membership.transferLeadership(false);
-            }
-        } catch (IOException e) {
-            LOG.warn("{} cannot lead and cannot hand over yet: {}", config.nodeId(), e.getMessage());
+        if (group.isElected() && !canLead()) {
+            membership.giveUpLead(disk.hangs());
         }
     }
 

@@ -151,6 +151,12 @@ final class ReplicationGroup {
         return division != null && division.getInfo().isLeaderReady();
     }
 
+    /** As {@link #leads}, also before the first entry of this member's term is committed. */
+    boolean isElected() {
+        RaftServer.Division division = division();
+        return division != null && division.getInfo().isLeader();
+    }
+
     /** The leader, or null if none is known. */
     @Nullable
     RaftPeer leader() {
@@ -390,15 +396,30 @@ final class ReplicationGroup {
         if (division == null || !division.getInfo().isFollower()) {
             return;
         }
+        server().startLeaderElection(electionRequest(division, formerLeader, division.getId()));
+    }
+
+    /** Asks a follower to become a candidate now. Returns false if it refuses, as it does while it lacks entries. */
+    boolean nominate(RaftPeerId follower) throws IOException {
+        RaftServer.Division division = division();
+        return division != null
+                && server().getServerRpc()
+                        .startLeaderElection(electionRequest(division, division.getId(), follower))
+                        .getServerReply()
+                        .getSuccess();
+    }
+
+    private static StartLeaderElectionRequestProto electionRequest(
+            RaftServer.Division division, RaftPeerId formerLeader, RaftPeerId candidate) {
         TermIndex last = division.getRaftLog().getLastEntryTermIndex();
-        server().startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
+        return StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(RaftRpcRequestProto.newBuilder()
                         .setRequestorId(formerLeader.toByteString())
-                        .setReplyId(division.getId().toByteString())
+                        .setReplyId(candidate.toByteString())
                         .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(
                                 division.getMemberId().getGroupId())))
                 .setLeaderLastEntry(last == null ? TermIndexProto.getDefaultInstance() : last.toProto())
-                .build());
+                .build();
     }
 
     /** Hands the lead to a follower. */

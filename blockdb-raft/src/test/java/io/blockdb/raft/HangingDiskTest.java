@@ -42,16 +42,33 @@ class HangingDiskTest {
     @Test
     @Tag("full")
     void aLeaderHandsOverSaysWhyAndReturnsWithItsDisk() throws IOException {
+        losesTheLead("a");
+    }
+
+    @Test
+    @Tag("soak")
+    void aLeaderThatCannotSyncItsFirstEntryHandsOverToo() throws IOException {
+        losesTheLead("c");
+    }
+
+    /** @param leader who leads when the disk of a begins to hang. Then a leads */
+    private void losesTheLead(String leader) throws IOException {
         try (Members members = new Members(root, "a", "b", "c")) {
             for (String name : List.of("a", "b", "c")) {
                 members.start(members.config(name, members.peersOf(name), false).withTimes(TIMES));
             }
             members.awaitSettled();
-            members.makeLeader("a");
+            members.makeLeader(leader);
             RaftMember hanging = members.member("a");
             CompletableFuture<Void> released = new CompletableFuture<>();
             HangingRaftLog.until(released, hanging);
             try {
+                hanging.group().campaign(members.division(leader).getId());
+                Members.await(
+                        "a is elected",
+                        () -> hanging.group().isElected()
+                                || hanging.disk.hangs()
+                                || !members.member(leader).isLeader());
                 Members.await("b takes a write", () -> {
                     try {
                         members.database("b").put(bytes("k" + System.nanoTime()), bytes("v"));

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.raft.calls.ClusterSecret;
 import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.MemberTls;
 import io.blockdb.raft.calls.RecipientId;
 import java.io.IOException;
@@ -62,6 +63,13 @@ class SecurityTest {
             try (MemberChannels same = new MemberChannels(MemberTls.of(SECRET), shard -> RecipientId.UNKNOWN)) {
                 awaitRefusal(same, members.address("c"), "it has no secret");
             }
+            Members.await(
+                    "the operator is told too",
+                    () -> assertThrows(
+                                    MemberRefusedException.class,
+                                    () -> members.member("a").add("c", members.address("c")))
+                            .getMessage()
+                            .contains("it has no secret"));
         }
     }
 

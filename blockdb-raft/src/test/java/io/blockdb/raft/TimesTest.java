@@ -4,18 +4,25 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.Revision;
+import io.blockdb.db.TablePolicy;
 import io.blockdb.io.Environment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.retry.RetryPolicy;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +70,38 @@ class TimesTest {
             members.assertIdentical();
             assertTrue(
                     members.head("a").timestamp() < system.clock().micros() + HOUR_MICROS / 2, "no block has its time");
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void erasingByAgePausesWhileTwoClocksDisagree() throws IOException {
+        Environment system = Environment.system();
+        AtomicLong offset = new AtomicLong();
+        Environment settable =
+                new Environment(system.fileSystem(), () -> system.clock().micros() + offset.get(), system.randomness());
+        TableName table = TableName.of("t");
+        byte[] key = Members.bytes("key");
+        try (Members members = new Members(root, "a", "b")) {
+            RaftMember right = members.start("a");
+            RaftMember wrong = members.start(
+                    members.config("b", members.peersOf("b"), false, Members.OPTIONS.withEnvironment(settable)));
+            members.awaitSettled();
+            offset.set(HOUR_MICROS);
+            Members.await("both have voted", () -> right.host().config.clock().doubt() != null && !wrong.canLead());
+            BlockDb db = right.database();
+            db.createTable(table, TablePolicy.VERSIONED, true);
+            db.put(table, key, key);
+            db.retention().eraseAfter(table, Duration.ofSeconds(1), "");
+
+            Members.await(
+                    "erasing pauses",
+                    () -> db.duties().stream()
+                            .anyMatch(duty ->
+                                    duty.name().equals("retention") && duty.state() == DutyStatus.State.PAUSED));
+            assertThrows(ReadOnlyException.class, () -> db.retention().eraseDue());
+            offset.set(0);
+            Members.await("erasing goes on", () -> db.find(table, key).state() == Revision.State.ERASED);
         }
     }
 

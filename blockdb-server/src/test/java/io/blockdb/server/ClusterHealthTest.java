@@ -6,12 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.Machine.Answer;
 import io.blockdb.testing.Directories;
+import io.blockdb.testing.Ports;
 import io.blockdb.testing.Together;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -222,6 +225,24 @@ class ClusterHealthTest {
 
             cluster.issueCertificate(expiring, Duration.ofDays(365));
             cluster.awaitWhole();
+        }
+    }
+
+    @Test
+    @Tag("soak")
+    void aServerWithAnotherNumberOfShardsNamesItselfAndTheSetting() throws Exception {
+        try (Machines cluster = new Machines(root, 1, false);
+                Machine newcomer = cluster.create(Ports.reserveForMember())) {
+            cluster.form();
+            Map<String, String> settings = new HashMap<>(Machines.SMALL);
+            settings.put("cluster.node_id", newcomer.name);
+            settings.put("cluster.join", cluster.members.get(0).address());
+            settings.put("cluster.shards", "2");
+            newcomer.start(settings);
+
+            assertEquals(
+                    List.of(newcomer.name),
+                    awaitCause(newcomer, "cluster.shards is 2").fields("member"));
         }
     }
 }

@@ -202,10 +202,13 @@ public final class MemberNode extends ReplicaNode {
         RaftMember held = member;
         ShardedMember replicas = shards == null ? null : shards.running();
         if (held == null || stopped) {
-            return new ClusterHealth(List.of(new ClusterHealth.Problem(0, nodeId(), status().cause())), false, 0);
+            return healthOutsideCluster();
         }
         List<MemberStatus> recent = held.recentMembers();
         List<MemberStatus> members = (fresh && replicas == null) || recent.isEmpty() ? held.members() : recent;
+        if (members.size() == 1 && !held.waitingFor().isEmpty()) {
+            return healthOutsideCluster();
+        }
         if (replicas != null) {
             return ClusterHealthBuilder.of(
                     members,
@@ -214,6 +217,11 @@ public final class MemberNode extends ReplicaNode {
                     config.get(ClusterSettings.REPLICATION_FACTOR));
         }
         return ClusterHealthBuilder.of(members);
+    }
+
+    /** A server that knows no members cannot tell how they are. */
+    private ClusterHealth healthOutsideCluster() {
+        return new ClusterHealth(List.of(new ClusterHealth.Problem(0, nodeId(), status().cause())), false, 0);
     }
 
     @Override

@@ -11,7 +11,7 @@ import { ledgerOf, serve } from "./tasks.js";
 /** @type {(entry: Entry) => Row} */
 const rowOf = (entry) => ({
   key: entry.keyText(),
-  value: entry.value ? entry.text() : entry.state,
+  value: entry.value ? entry.text() : String(entry.state),
   facts: [entry.sequence, entry.height, entry.ledgerId, entry.timestamp, entry.expiresAt, entry.author].join(" "),
 });
 

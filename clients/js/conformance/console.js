@@ -49,7 +49,7 @@ function read({ call, key }) {
   const shownValue = (part, amount) =>
     amount ? `{"amount":${amount}}` : /(?<!that it was )erased/.test(part.textContent) ? "erased" : "withheld";
   /** @type {(part: HTMLElement) => string | undefined} A change shows the old amount, and then the new one. */
-  const amountIn = (part) => /amount\s+(?:from\s*\d+\s*→\s*to\s*)?(\d+)/.exec(part.textContent)?.[1];
+  const amountIn = (part) => /amount\s*(?:from\s*\d+\s*→\s*to\s*)?(\d+)/.exec(part.textContent)?.[1];
   /** @type {(part: HTMLElement) => string | null | undefined} */
   const timeIn = (part) => all("time", part)[0]?.getAttribute("datetime");
 

@@ -44,17 +44,20 @@ final class ServerLogging {
 
     /** Libraries whose info messages interest nobody else. */
     private static final List<String> TALKATIVE =
-            List.of("org.eclipse.jetty", "io.javalin", "net.openhft", "org.apache.ratis");
+            List.of("org.eclipse.jetty", "io.javalin", "net.openhft", "org.apache.ratis", "software.amazon.awssdk");
 
     /** What Ratis repeats about absent members, names without an address and short pauses. BlockDB itself reports each absence once. */
     private static final List<String> REPETITIVE = List.of(
             "org.apache.ratis.grpc.server",
             "org.apache.ratis.thirdparty.io.grpc.internal.ManagedChannelImpl",
             "org.apache.ratis.server.RaftServer$Division",
-            "org.apache.ratis.util.JvmPauseMonitor");
+            "org.apache.ratis.util.JvmPauseMonitor",
+            // It would name each odd line of the profiles before each request.
+            "software.amazon.awssdk.profiles");
 
-    /** Libraries that log client input below info: headers and bodies, including tokens and passwords. */
-    private static final List<String> SEE_SECRETS = List.of("org.eclipse.jetty", "io.javalin");
+    /** Libraries that log headers and bodies below info, including tokens and passwords. */
+    private static final List<String> SEE_SECRETS =
+            List.of("org.eclipse.jetty", "io.javalin", "software.amazon.awssdk");
 
     private static final Duration SIZE_CHECKED_EVERY = Duration.buildBySeconds(1);
 

@@ -136,7 +136,11 @@ class ServerLoggingTest {
     void librariesLogNoClientDataAtAnyLevel() throws Exception {
         for (String level : List.of("debug", "trace", "warn,org=trace", "info,org.eclipse.jetty.http=trace")) {
             ServerLogging logs = ServerLogging.start(settings(Map.of("logging.level", level)), null);
-            for (String name : List.of("org.eclipse.jetty.http.HttpParser", "org.eclipse.jetty.io", "io.javalin.x")) {
+            for (String name : List.of(
+                    "org.eclipse.jetty.http.HttpParser",
+                    "org.eclipse.jetty.io",
+                    "io.javalin.x",
+                    "software.amazon.awssdk.http.auth")) {
                 assertFalse(LoggerFactory.getLogger(name).isDebugEnabled(), name + " at " + level);
             }
             logs.stop();

@@ -101,7 +101,8 @@ record InputText(byte[] head, boolean whole, InputStream content, Charset charse
         List<SkippedLine> titles = new ArrayList<>();
         for (int i = 0; i < first.size(); i++) {
             if ((header == 0 || i + 1 < header) && !first.get(i).isBlank()) {
-                titles.add(SkippedLine.skipped(i + 1, Cells.shown(first.get(i)) + " is above the table"));
+                titles.add(
+                        SkippedLine.skipped(i + 1, Cells.shown(first.get(i).stripTrailing()) + " is above the table"));
             }
         }
         return titles;

@@ -238,7 +238,9 @@ public final class ImportCommand extends BaseCommand {
         Start start = start(db, operations, journal);
         try (ProgressBar bar = new ProgressBar(session(), "Importing", true)) {
             bar.startAt(source.bytesRead());
-            ImportProgress progress = new ImportProgress(messages(), bar, source.size());
+            // The file of a workbook has been read whole by now, so its bytes show no progress.
+            ImportProgress progress =
+                    new ImportProgress(messages(), bar, input.layout().sheet() == null ? source.size() : 0);
             ImportTarget writing = new DatabaseTarget(db, start.written);
             Importer importer = new Importer(
                     writing,

@@ -98,6 +98,17 @@ final class Machines implements AutoCloseable {
         machine.start(own);
     }
 
+    void printHealth(String heading) throws InterruptedException {
+        System.out.println(heading);
+        for (Machine member : members) {
+            System.out.println(member.name + " ends with " + member.get("/cluster/health"));
+        }
+    }
+
+    List<Machine> othersThan(Machine machine) {
+        return members.stream().filter(other -> !other.equals(machine)).toList();
+    }
+
     Machine otherThan(Machine machine) {
         return members.get(members.get(0).equals(machine) ? 1 : 0);
     }
@@ -113,6 +124,13 @@ final class Machines implements AutoCloseable {
                     health -> health.field("status").equals("healthy")
                             && health.field("members").equals(Integer.toString(members.size())));
         }
+    }
+
+    /** Waits until the health of the cluster has a text in its cause. */
+    static Answer awaitCause(Machine asked, String part) throws Exception {
+        return await(
+                () -> asked.get("/cluster/health"),
+                health -> health.field("cause").contains(part));
     }
 
     /** Repeats a request until its answer is the expected one. */

@@ -1,22 +1,28 @@
 package io.blockdb.server;
 
 import static io.blockdb.server.Machines.await;
+import static io.blockdb.server.Machines.awaitCause;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.MemberFiles;
+import io.blockdb.db.MemberFiles.Recovery;
 import io.blockdb.db.Options;
 import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.Restore;
 import io.blockdb.server.Machine.Answer;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Seed;
+import io.blockdb.testing.Together;
+import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -24,28 +30,37 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * An operator works on a cluster in a random order, while a client writes, cables are cut and values are erased. The
- * operator does one thing at a time, and waits for "ready".
+ * operator does one thing at a time, and waits for "ready". In the long run, one or two faults of machines come with
+ * each action, and a member is killed whenever the health says that the cluster survives that. A {@link HealthChecker} watches
+ * each member.
  *
  * <p>After each action the cluster is whole again, every member has each acknowledged batch, all replicas of a ledger have
  * the same last block, and no member's directory has the erased value.
  */
-@Timeout(3600)
+@Timeout(7200)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a second loopback address")
 @Tag("full")
 class OperatorsTest {
@@ -59,16 +74,36 @@ class OperatorsTest {
         OFFLINE_WRITE,
         REMOVE_THEN_ADD,
         ADD_THEN_REMOVE,
-        FILL_DISK
+        FILL_DISK,
+        RESTART_ALL,
+        RESTORE_BACKUP,
+        RECOVER_ONE,
+        RECOVER_ONE_UNASKED,
+        RECOVER_ALL,
+        SET_BACK_MAJORITY
     }
+
+    /** These are refused, or may lose writes, unless the other members work. So their faults hit only the victim. */
+    private static final Set<Action> NEED_THE_OTHERS = Set.of(
+            Action.RESTORE_OLDER_COPY,
+            Action.NEW_ADDRESS,
+            Action.RESTORE_BACKUP,
+            Action.RECOVER_ONE,
+            Action.RECOVER_ONE_UNASKED);
 
     @TempDir
     private Path root;
 
-    private final Random random = Seed.random();
+    private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(6);
+
+    /** Clients share it. The operator takes it while a history serves that will be given up. */
+    private final ReadWriteLock traffic = new ReentrantReadWriteLock(true);
+
     private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
 
+    private Random random;
     private Machines cluster;
+    private MachineFaults faults;
     private int shards;
     private int batches;
     private volatile boolean writing;
@@ -81,54 +116,148 @@ class OperatorsTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void someActions(int shards) throws Exception {
-        String named = System.getProperty("blockdb.operators.actions", "WIPE,NEW_ADDRESS");
-        run(shards, Arrays.stream(named.split(",", -1)).map(Action::valueOf).toList());
+        random = Seed.random();
+        run(shards, plan(List.of(Action.WIPE, Action.NEW_ADDRESS)), false);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 3})
+    static Stream<Arguments> seeds() {
+        long first = Seed.value();
+        return LongStream.range(0, Long.getLong("blockdb.operators.seeds", 1))
+                .boxed()
+                .flatMap(next -> Stream.of(System.getProperty("blockdb.operators.shards", "1,3")
+                                .split(",", -1))
+                        .map(shards -> Arguments.of(Integer.parseInt(shards), first + next)));
+    }
+
+    @ParameterizedTest(name = "-Dblockdb.operators.shards={0} -Dblockdb.seed={1}")
+    @MethodSource("seeds")
     @Tag("soak")
-    void everyAction(int shards) throws Exception {
-        List<Action> plan = new ArrayList<>(List.of(Action.values()));
-        Collections.shuffle(plan, random);
-        run(shards, plan);
+    void everyAction(int shards, long seed) throws Exception {
+        random = new Random(new SplittableRandom(seed).nextLong()); // Neighbouring seeds would begin alike.
+        List<Action> all = new ArrayList<>(List.of(Action.values()));
+        Collections.shuffle(all, random);
+        System.out.println("seed " + seed + " with " + shards + " ledgers");
+        run(shards, plan(all), true);
     }
 
-    private void run(int count, List<Action> plan) throws Exception {
+    private static List<Action> plan(List<Action> usual) {
+        String named = System.getProperty("blockdb.operators.actions");
+        return named == null
+                ? usual
+                : Stream.of(named.split(",", -1)).map(Action::valueOf).toList();
+    }
+
+    private void run(int count, List<Action> plan, boolean faulty) throws Exception {
         shards = count;
-        ExecutorService client = Executors.newSingleThreadExecutor();
         try (Machines machines = new Machines(root, shards, true)) {
             cluster = machines;
+            faults = new MachineFaults(cluster, random);
+            cluster.settings.put("database.backup_dir", root.toString());
+            if (faulty) {
+                cluster.useCertificates();
+            }
             cluster.form();
             await(
-                    () -> anyone().send(
-                                    "POST", "/api/v1/tables", "{'name':'people','policy':'versioned','erasable':true}"),
+                    () -> cluster.members
+                            .get(0)
+                            .send("POST", "/api/v1/tables", "{'name':'people','policy':'versioned','erasable':true}"),
                     answer -> answer.succeeded() || answer.status() == 409);
             for (Action action : plan) {
-                long begin = System.nanoTime();
-                writing = true;
-                Future<?> writes = client.submit(this::write);
-                putSecret();
-                if (random.nextBoolean()) {
-                    cutOff(anyone());
+                try {
+                    step(action, faulty);
+                } catch (Exception | AssertionError e) {
+                    cluster.printHealth("FAILED with " + e);
+                    throw new AssertionError("in " + action + " of " + plan, e);
                 }
-                act(action, anyone());
-                cluster.awaitWhole();
-                writing = false;
-                writes.get();
-                check();
-                System.out.println(action + " with " + shards + " ledgers took "
-                        + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin) + " s");
             }
-        } catch (Exception | AssertionError e) {
-            throw new AssertionError("in " + plan, e);
         } finally {
-            client.shutdownNow();
+            threads.shutdownNow();
         }
+    }
+
+    private void step(Action action, boolean faulty) throws Exception {
+        long begin = System.nanoTime();
+        writing = true;
+        List<Future<?>> clients = new ArrayList<>(List.of(threads.submit(this::write)));
+        for (int place = 0; place < cluster.members.size(); place++) {
+            HealthChecker checker = new HealthChecker(cluster, place, traffic.readLock());
+            clients.add(threads.submit(() -> {
+                for (; writing; TimeUnit.SECONDS.sleep(1)) {
+                    checker.check();
+                }
+                return checker;
+            }));
+        }
+        putSecret();
+        if (random.nextBoolean()) {
+            faults.cutOff(anyone());
+        }
+        Machine victim = anyone();
+        System.out.println(action + " on " + victim.name);
+        List<Future<?>> repairs = faulty ? injectFaults(action, victim) : List.of();
+        act(action, victim);
+        for (Future<?> repair : repairs) {
+            repair.get();
+        }
+        cluster.awaitWhole();
+        if (faulty) {
+            killIfSurvived(anyone(), anyone());
+            cluster.awaitWhole();
+        }
+        writing = false;
+        for (Future<?> client : clients) {
+            client.get();
+        }
+        check();
+        System.out.println(action + " with " + shards + " ledgers took "
+                + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin) + " s");
     }
 
     private Machine anyone() {
         return cluster.members.get(random.nextInt(cluster.members.size()));
+    }
+
+    // ---- Faults
+
+    /** Returns their repairs, which come at any time of the action. */
+    private List<Future<?>> injectFaults(Action action, Machine victim) throws Exception {
+        List<Closeable> repairs = faults.injectSome(() -> NEED_THE_OTHERS.contains(action) ? victim : anyone());
+        // The health gets ten seconds, after the ten in which a certificate expires.
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        Machine asked = anyone();
+        await(
+                () -> asked.get("/cluster/health"),
+                health -> health.field("losses_survived").equals("0") || System.nanoTime() - end > 0);
+        Machine killed = anyone();
+        if (System.nanoTime() - end > 0) {
+            killIfSurvived(asked, killed);
+        }
+        List<Future<?>> due = new ArrayList<>();
+        for (Closeable repair : repairs) {
+            due.add(threads.schedule(
+                    () -> {
+                        repair.close();
+                        return repair;
+                    },
+                    random.nextInt(25),
+                    TimeUnit.SECONDS));
+        }
+        return due;
+    }
+
+    /** If the health says that a loss is survived, writes must go on after one. */
+    private void killIfSurvived(Machine asked, Machine killed) throws Exception {
+        if (asked.get("/cluster/health").field("losses_survived").equals("1")) {
+            System.out.println("KILL on " + killed.name);
+            // It reaches nobody, so it cannot hand over.
+            List<Machine> others = cluster.othersThan(killed);
+            others.forEach(other -> other.cable().cut());
+            killed.close();
+            others.forEach(other -> other.cable().mend());
+            awaitWrites();
+            start(killed);
+            await(() -> killed.get("/health/ready"), Answer::succeeded);
+        }
     }
 
     // ---- Actions. Each erases the secret at its worst moment.
@@ -138,16 +267,19 @@ class OperatorsTest {
             case WIPE -> {
                 stop(victim);
                 Directories.delete(victim.directory);
-                cluster.start(victim);
+                start(victim);
             }
             case RESTORE_OLDER_COPY -> restoreOlderCopy(victim);
             case CLONE -> replaceByClone(victim);
             case NEW_ADDRESS -> {
                 stop(victim);
-                cluster.start(cluster.moved(victim));
+                start(cluster.moved(victim));
             }
             case REUSED_ADDRESS -> reuseAddress(victim);
-            case START_WITHOUT_FLAGS -> startWithoutFlags(victim);
+            case START_WITHOUT_FLAGS -> {
+                stop(victim);
+                startAlone(victim, 1);
+            }
             case OFFLINE_WRITE -> writeOffline(victim);
             case REMOVE_THEN_ADD -> {
                 remove(victim);
@@ -161,7 +293,141 @@ class OperatorsTest {
                 remove(victim);
             }
             case FILL_DISK -> fillDisk(victim);
+            case RESTART_ALL, RECOVER_ALL -> restartAll(victim, action == Action.RECOVER_ALL);
+            case RESTORE_BACKUP -> restoreBackup(victim);
+            case RECOVER_ONE -> recoverOne(victim);
+            case RECOVER_ONE_UNASKED -> recoverUnasked(victim);
+            case SET_BACK_MAJORITY -> setBackMajority(victim);
         }
+    }
+
+    private void start(Machine machine) throws IOException {
+        faults.renewCertificate(machine);
+        cluster.start(machine);
+    }
+
+    private void startAll() throws IOException {
+        for (Machine member : cluster.members) {
+            start(member);
+        }
+    }
+
+    /** Starts a server without the other members. Behind a cable, it must still be told its own address. */
+    private void startAlone(Machine machine, int ledgers) throws IOException {
+        Map<String, String> settings = new HashMap<>(cluster.settings);
+        settings.put("cluster.node_id", machine.name);
+        settings.put("cluster.peers", machine.entry());
+        settings.put("cluster.shards", Integer.toString(ledgers));
+        faults.renewCertificate(machine);
+        machine.start(settings);
+    }
+
+    /** As 'cluster choose --other', and as its advice about erased values. */
+    private static void giveUpHistory(Machine machine) throws IOException {
+        machine.close();
+        Directories.delete(MemberFiles.giveUpHistory(machine.directory));
+    }
+
+    private void restartAll(Machine victim, boolean recovers) throws Exception {
+        stop(victim);
+        Together.close(cluster.members);
+        for (Machine member : recovers ? cluster.members : List.<Machine>of()) {
+            MemberFiles.request(member.directory, Recovery.TOGETHER);
+        }
+        startAll();
+    }
+
+    private void restoreBackup(Machine victim) throws Exception {
+        Path backup = root.resolve("backup");
+        await(() -> cluster.otherThan(victim).send("POST", "/api/v1/backup", "{'name':'backup'}"), Answer::succeeded);
+        stop(victim);
+        Directories.delete(victim.directory);
+        if (shards == 1) {
+            Restore.restore(backup, victim.directory, Options.defaults(), null, (done, total) -> {});
+            IOException refused = assertThrows(IOException.class, () -> startAlone(victim, 1));
+            assertTrue(refused.getMessage().contains("still works"), refused::getMessage);
+        } else {
+            Restore.restoreShards(backup, victim.directory, Options.defaults(), List.of(), (done, total) -> {});
+            startAlone(victim, shards);
+            awaitCause(victim, "still works");
+        }
+        Directories.delete(backup);
+        awaitWrites();
+        victim.close();
+        if (random.nextBoolean()) {
+            giveUpHistory(victim);
+        }
+        start(victim);
+    }
+
+    private void recoverOne(Machine victim) throws Exception {
+        stop(victim);
+        MemberFiles.request(victim.directory, Recovery.ALONE);
+        if (random.nextBoolean()) {
+            start(victim);
+        } else {
+            startAlone(victim, shards);
+        }
+        awaitCause(victim, "still works");
+        awaitWrites();
+        victim.close();
+        MemberFiles.request(victim.directory, Recovery.REJOIN);
+        start(victim);
+    }
+
+    /** The directory names no members, like that of an older release. So it forms a generation, which must lose. */
+    private void recoverUnasked(Machine victim) throws Exception {
+        stop(victim);
+        Files.delete(victim.directory.resolve("MEMBERS"));
+        MemberFiles.request(victim.directory, Recovery.ALONE);
+        traffic.writeLock().lock();
+        try {
+            startAlone(victim, shards);
+            awaitCause(victim, "this member has stopped");
+        } finally {
+            traffic.writeLock().unlock();
+        }
+        awaitWrites();
+        giveUpHistory(victim);
+        start(victim);
+    }
+
+    /** The victim has the only copy of some writes. All must say so, and the operator chooses its history. */
+    private void setBackMajority(Machine victim) throws Exception {
+        List<Machine> majority = cluster.othersThan(victim);
+        Together.close(majority);
+        for (Machine member : majority) {
+            Directories.copy(member.directory, root.resolve("copy-" + member.name));
+            start(member);
+        }
+        erase(victim);
+        String put = "{'table':'people','key':'contested','value':'v'}";
+        await(() -> victim.send("POST", "/api/v1/put", put), Answer::succeeded);
+        traffic.writeLock().lock();
+        try {
+            cluster.awaitWhole();
+            check();
+            Together.close(cluster.members);
+            for (Machine member : majority) {
+                Directories.delete(member.directory);
+                Files.move(root.resolve("copy-" + member.name), member.directory);
+                start(member);
+            }
+            // Without a write on each side of one ledger, Raft may still join the two histories.
+            await(() -> majority.get(0).send("POST", "/api/v1/put", put), Answer::succeeded);
+            start(victim);
+            for (Machine member : cluster.members) {
+                awaitCause(member, "that the other history lacks");
+            }
+            Together.close(cluster.members);
+        } finally {
+            traffic.writeLock().unlock();
+        }
+        MemberFiles.request(victim.directory, Recovery.CHOSEN);
+        for (Machine member : majority) {
+            giveUpHistory(member);
+        }
+        startAll();
     }
 
     private void stop(Machine victim) throws Exception {
@@ -172,7 +438,7 @@ class OperatorsTest {
 
     private void add(Machine machine) throws IOException {
         cluster.members.add(machine);
-        cluster.start(machine);
+        start(machine);
     }
 
     private void remove(Machine victim) throws Exception {
@@ -188,7 +454,7 @@ class OperatorsTest {
         Path copy = root.resolve("copy");
         victim.close();
         Directories.copy(victim.directory, copy);
-        cluster.start(victim);
+        start(victim);
         cluster.awaitWhole();
         erase(victim);
         awaitWrites();
@@ -196,7 +462,7 @@ class OperatorsTest {
         Directories.delete(victim.directory);
         Directories.copy(copy, victim.directory);
         Directories.delete(copy);
-        cluster.start(victim);
+        start(victim);
     }
 
     private void replaceByClone(Machine victim) throws Exception {
@@ -204,7 +470,7 @@ class OperatorsTest {
         stop(victim);
         Directories.copy(victim.directory, clone.directory);
         Directories.delete(clone.directory.resolve("raft"));
-        cluster.start(victim);
+        start(victim);
         cluster.awaitWhole();
         add(clone);
         cluster.awaitWhole();
@@ -220,39 +486,26 @@ class OperatorsTest {
         remove(victim);
     }
 
-    /** Behind a cable, a server must still be told its own address. */
-    private void startWithoutFlags(Machine victim) throws Exception {
-        stop(victim);
-        Map<String, String> settings = new HashMap<>(Machines.SMALL);
-        settings.put("cluster.node_id", victim.name);
-        settings.put("cluster.peers", victim.entry());
-        victim.start(settings);
-    }
-
     private void writeOffline(Machine victim) throws Exception {
         stop(victim);
         Path ledger = shards == 1 || random.nextBoolean() ? victim.directory : victim.directory.resolve("shards/1");
         try (BlockDb offline = BlockDb.open(ledger, Options.defaults())) {
             assertThrows(ReadOnlyException.class, () -> offline.put("offline".getBytes(UTF_8), new byte[1]));
         }
-        cluster.start(victim);
+        start(victim);
     }
 
     private void fillDisk(Machine victim) throws Exception {
         Machine other = cluster.otherThan(victim);
-        victim.disk.setUsable(0);
         await(
-                () -> other.get("/cluster/health"),
+                () -> {
+                    victim.disk.setUsable(0); // The repair of a fault may free it meanwhile.
+                    return other.get("/cluster/health");
+                },
                 health -> health.fields("member").contains(victim.name));
         erase(other);
         awaitWrites();
         victim.disk.setUsable(-1);
-    }
-
-    private void cutOff(Machine victim) throws InterruptedException {
-        victim.cable().cut();
-        TimeUnit.MILLISECONDS.sleep(random.nextInt(2500));
-        victim.cable().mend();
     }
 
     // ---- Clients
@@ -265,10 +518,15 @@ class OperatorsTest {
             String body =
                     "{'operations':[{'type':'put','key':'%s-a','value':'v'},{'type':'put','key':'%s-b','value':'v'}]}"
                             .formatted(key, key);
-            if (members.get(batches++ % members.size())
-                    .send("POST", "/api/v1/batch", body)
-                    .succeeded()) {
-                acknowledged.add(key);
+            traffic.readLock().lockInterruptibly();
+            try {
+                if (members.get(batches++ % members.size())
+                        .send("POST", "/api/v1/batch", body)
+                        .succeeded()) {
+                    acknowledged.add(key);
+                }
+            } finally {
+                traffic.readLock().unlock();
             }
             TimeUnit.MILLISECONDS.sleep(100);
         }

@@ -16,7 +16,6 @@ import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.service.Task;
 import java.io.EOFException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
@@ -56,11 +55,7 @@ final class BlockTransfer {
                 }
             }
         }
-        sink.send(ByteBuffer.allocate(END_LENGTH)
-                .putLong(to.term())
-                .putLong(to.index())
-                .putLong(to.blocks())
-                .array());
+        sink.send(to.encode());
     }
 
     /**
@@ -161,7 +156,7 @@ final class BlockTransfer {
         try (PrefetchedResponses messages = MemberService.blocks(from, first)) {
             for (byte[] message; (message = messages.next()) != null; ) {
                 if (message.length == END_LENGTH) {
-                    ByteBuffer end = ByteBuffer.wrap(message);
+
                     engine.sync();
                     if (bytes > 0) {
                         LOG.info(
@@ -171,7 +166,7 @@ final class BlockTransfer {
                                 address,
                                 (System.nanoTime() - begin) / 1_000_000);
                     }
-                    return new AppliedPoint(end.getLong(), end.getLong(), end.getLong());
+                    return AppliedPoint.decode(message);
                 }
                 bytes += message.length;
                 LedgerBlock block = LedgerBlock.received(address, message);

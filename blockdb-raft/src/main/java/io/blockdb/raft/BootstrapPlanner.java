@@ -83,7 +83,8 @@ final class BootstrapPlanner {
             return new Step.Wait("waiting for " + String.join(", ", silent) + " to answer");
         }
         if (joins) {
-            return new Step.Wait(String.join(", ", addresses) + " does not belong to a cluster yet");
+            return new Step.Wait(
+                    String.join(", ", addresses) + " does not belong to a cluster yet, so this server is waiting");
         }
         known.add(own);
         requireOneLedger(known);

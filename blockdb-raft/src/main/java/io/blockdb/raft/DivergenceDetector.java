@@ -16,7 +16,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,6 +27,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,6 +58,9 @@ final class DivergenceDetector {
     private final Supplier<@Nullable AppliedPoint> applied;
     private final Consumer<DivergedHistoryException> outvoted;
     private final AtomicBoolean comparing = new AtomicBoolean();
+
+    /** The members whose difference is in the log. */
+    private final Set<RaftPeer> reported = ConcurrentHashMap.newKeySet();
 
     private volatile String doubt = "";
 
@@ -164,7 +171,7 @@ final class DivergenceDetector {
 
     /** Compares this member's ledger with all others, after a difference was seen. Returns at once. */
     void compare() {
-        if (comparing.compareAndSet(false, true)) {
+        if (!group.isHalted() && comparing.compareAndSet(false, true)) {
             workers.execute(() -> {
                 try {
                     requireMajority();
@@ -235,6 +242,12 @@ final class DivergenceDetector {
                     seeksFork = false;
                 }
             } else if (!group.isHalted()) {
+                // After a majority was set back, this member may win an election and then commit nothing.
+                RaftMember member = host.member(group.shard());
+                boolean follows = group.leads() || checkedTerm == group.term();
+                if (!follows || (member != null && !member.problem().isEmpty())) {
+                    compare();
+                }
                 requireLeaderHasAll();
             }
         } catch (IOException e) {
@@ -291,8 +304,12 @@ final class DivergenceDetector {
 
     private void reportIfDifferent(RaftPeer peer, CompletableFuture<Comparison> answer) {
         CompletableFuture<?> unused = answer.thenAccept(comparison -> {
-            if (!comparison.agrees()) {
-                LOG.error("a ledger differs from that of the majority: {}", comparison.difference());
+            if (comparison.agrees()) {
+                reported.remove(peer);
+            } else {
+                if (reported.add(peer)) {
+                    LOG.error("a ledger differs from that of the majority: {}", comparison.difference());
+                }
                 MemberService.compare(channels.to(peer), comparison.blocks(), ANSWER_MILLIS);
             }
         });
@@ -300,6 +317,30 @@ final class DivergenceDetector {
 
     /** @throws IOException if the member does not answer */
     private Comparison compareWithPeer(RaftPeer peer, AppliedPoint own) throws IOException {
+        CompletableFuture<Boolean> otherLog = MemberService.applied(channels.to(peer), ANSWER_MILLIS)
+                .thenApplyAsync(other -> contradicts(own, other), workers)
+                .exceptionally(silentOrOlderRelease -> false);
+        Comparison ledgers = compareLedgers(peer, own);
+        return ledgers.agrees() && otherLog.join()
+                ? new Comparison(
+                        ledgers.blocks(), Voter.nameOf(peer.getId()) + " has committed other entries of the Raft log")
+                : ledgers;
+    }
+
+    /** Whether two points cannot be on one log. Each entry has one term, and terms never fall. */
+    private boolean contradicts(AppliedPoint own, AppliedPoint other) {
+        if (other.index() < 0 || own.index() < 0) {
+            return false;
+        }
+        if (other.index() >= own.index()) {
+            return other.index() == own.index() ? other.term() != own.term() : other.term() < own.term();
+        }
+        RaftServer.Division division = group.division();
+        TermIndex entry = division == null ? null : division.getRaftLog().getTermIndex(other.index());
+        return entry == null ? other.term() > own.term() : other.term() != entry.getTerm();
+    }
+
+    private Comparison compareLedgers(RaftPeer peer, AppliedPoint own) throws IOException {
         try {
             State state = Task.await(MemberService.state(channels.to(peer), own.blocks(), ANSWER_MILLIS));
             return compareWithPeer(peer, own.blocks(), state.lastHash());

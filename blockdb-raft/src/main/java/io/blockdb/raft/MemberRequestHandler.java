@@ -183,11 +183,12 @@ final class MemberRequestHandler implements MemberService.Handler {
 
     @Override
     public void sendBlocks(long fromHeight, BlockSink sink) throws IOException {
+        BlockTransfer.send(engine(), fromHeight, applied(), sink);
+    }
+
+    @Override
+    public AppliedPoint applied() {
         AppliedPoint point = member.applied();
-        BlockTransfer.send(
-                engine(),
-                fromHeight,
-                point == null ? new AppliedPoint(0, -1, BlockTransfer.blocks(engine())) : point,
-                sink);
+        return point == null ? new AppliedPoint(0, -1, BlockTransfer.blocks(engine())) : point;
     }
 }

@@ -13,6 +13,7 @@ import io.blockdb.raft.calls.PrefetchedResponses;
 import io.blockdb.raft.calls.Rpc;
 import io.blockdb.raft.calls.ShardHeader;
 import io.blockdb.raft.generations.GenerationReport;
+import io.blockdb.raft.log.AppliedPoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -72,6 +73,7 @@ final class MemberService {
     private static final MethodDescriptor<byte[], byte[]> LOG_END = Rpc.method(Rpc.MEMBER, "LogEnd", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> KEYS = Rpc.method(Rpc.MEMBER, "Keys", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> MEET = Rpc.method(Rpc.MEMBER, "Meet", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> APPLIED = Rpc.method(Rpc.MEMBER, "Applied", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> ASK = Rpc.method(Rpc.MEMBER, "Ask", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> BLOCKS =
             Rpc.method(Rpc.MEMBER, "Blocks", MethodType.SERVER_STREAMING);
@@ -89,6 +91,9 @@ final class MemberService {
 
         /** As {@link GenerationMonitor#meet}. */
         GenerationReport meet(GenerationReport other);
+
+        /** How far this member has applied the log; the index is -1 before the first entry. */
+        AppliedPoint applied();
 
         /** As {@link MemberKeys#held}. */
         List<String> keys() throws IOException;
@@ -205,6 +210,7 @@ final class MemberService {
                                 workers,
                                 request -> handler.meet(GenerationReport.decode("a member", request))
                                         .encode()))
+                .addMethod(APPLIED, unary(workers, request -> handler.applied().encode()))
                 .addMethod(COSIGN, unary(workers, handler::cosign))
                 .addMethod(ERASED, unary(workers, handler::erased))
                 .addMethod(
@@ -310,6 +316,11 @@ final class MemberService {
                 throw new CompletionException(e);
             }
         });
+    }
+
+    /** An older release does not answer. */
+    static CompletableFuture<AppliedPoint> applied(Channel member, long timeoutMillis) {
+        return start(member, APPLIED, NOTHING, timeoutMillis).thenApply(AppliedPoint::decode);
     }
 
     static List<String> keys(Channel member, long timeoutMillis) throws IOException {

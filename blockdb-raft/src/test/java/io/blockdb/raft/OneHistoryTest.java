@@ -166,14 +166,19 @@ class OneHistoryTest {
         awaitProblem("c", "The operator has chosen that one");
     }
 
-    @Test
-    void theOnlyCopyOfWhatAMajorityHasForgottenSaysSoAndCanBeChosen() throws IOException {
+    /** With more elections behind it, the member has the higher term, and wins the next one. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 6})
+    void theOnlyCopyOfWhatAMajorityHasForgottenSaysSoAndCanBeChosen(int elections) throws IOException {
         List<String> majority = List.of("a", "b");
         members.close();
         for (String name : majority) {
             Directories.copy(members.directory(name), members.directory(name + ".copy"));
         }
         members.startAll();
+        for (int i = 0; i < elections; i++) {
+            members.makeLeader(majority.get(i % 2));
+        }
         members.database("c").put(bytes("forgotten"), VALUE);
         members.close();
         for (String name : majority) {
@@ -182,6 +187,9 @@ class OneHistoryTest {
             members.start(name);
         }
         majority.forEach(members::database);
+        if (elections > 0) {
+            members.database("a").put(bytes("instead"), VALUE);
+        }
         assertStopsBeforeItServes(members.start("c"));
         awaitProblem("c", "that the other history lacks");
 

@@ -56,6 +56,20 @@ public record AppliedPoint(long term, long index, long blocks) {
         DurableFile.replace(directory.resolve(FILE_NAME), bytes);
     }
 
+    /** The three numbers, as members send them. */
+    public byte[] encode() {
+        return ByteBuffer.allocate(3 * Long.BYTES)
+                .putLong(term)
+                .putLong(index)
+                .putLong(blocks)
+                .array();
+    }
+
+    public static AppliedPoint decode(byte[] bytes) {
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        return new AppliedPoint(in.getLong(), in.getLong(), in.getLong());
+    }
+
     public static void delete(Path directory) throws IOException {
         Files.deleteIfExists(directory.resolve(FILE_NAME));
     }

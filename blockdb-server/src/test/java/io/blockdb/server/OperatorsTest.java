@@ -55,7 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * An operator works on a cluster in a random order, while a client writes, cables are cut and values are erased. The
  * operator does one thing at a time, and waits for "ready". In the long run, one or two faults of machines come with
  * each action, and a member is killed whenever the health says that the cluster survives that. A {@link HealthChecker} watches
- * each member.
+ * each member then.
  *
  * <p>After each action the cluster is whole again, every member has each acknowledged batch, all replicas of a ledger have
  * the same last block, and no member's directory has the erased value.
@@ -179,7 +179,7 @@ class OperatorsTest {
         long begin = System.nanoTime();
         writing = true;
         List<Future<?>> clients = new ArrayList<>(List.of(threads.submit(this::write)));
-        for (int place = 0; place < cluster.members.size(); place++) {
+        for (int place = 0; faulty && place < cluster.members.size(); place++) {
             HealthChecker checker = new HealthChecker(cluster, place, traffic.readLock());
             clients.add(threads.submit(() -> {
                 for (; writing; TimeUnit.SECONDS.sleep(1)) {

@@ -12,6 +12,7 @@ import io.blockdb.cli.doctor.BenchCommand;
 import io.blockdb.cli.doctor.DoctorCommand;
 import io.blockdb.cli.doctor.StatsCommand;
 import io.blockdb.cli.entries.DeleteCommand;
+import io.blockdb.cli.entries.DiffCommand;
 import io.blockdb.cli.entries.EraseCommand;
 import io.blockdb.cli.entries.FindCommand;
 import io.blockdb.cli.entries.GetCommand;
@@ -66,8 +67,8 @@ public final class CommandTree {
         GROUPS.put(
                 "Data",
                 List.of(
-                        "put", "get", "delete", "scan", "find", "history", "watch", "table", "index", "batch", "import",
-                        "export"));
+                        "put", "get", "delete", "scan", "find", "history", "diff", "watch", "table", "index", "batch",
+                        "import", "export"));
         GROUPS.put("Transactions", List.of("begin", "commit", "rollback", "tx"));
         GROUPS.put(
                 "Ledger and proofs",
@@ -159,6 +160,8 @@ public final class CommandTree {
                 return new FindCommand();
             case "history":
                 return new HistoryCommand();
+            case "diff":
+                return new DiffCommand();
             case "watch":
                 return new WatchCommand();
             case "table":

@@ -324,6 +324,10 @@ class RemoteParityTest {
         same("put", "eve", "1", "-t", "people", "--if-sequence", "1");
         same("put", "eve", "1", "-t", "people", "--if-absent").done();
         same("history", "bob", "-t", "people");
+        same("diff", "-t", "people", "--output", "jsonl").done();
+        same("diff", "-t", "peopel", "--count");
+        same("diff", "--from", "99999");
+        same("diff", "--from", "2", "--to", "1");
         same("scan", "-t", "people");
         same("export", "--table", "people").done();
         same("import", file("mixed.jsonl", """

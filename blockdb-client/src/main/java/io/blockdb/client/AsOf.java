@@ -1,5 +1,9 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Internal;
+import io.blockdb.base.TimeText;
+import io.blockdb.service.Cut;
+import io.blockdb.service.ReadPoint;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -7,12 +11,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The moment that a verified or proved read asks about.
+ * The moment that a read asks about.
  *
  * @param heights the newest block to see: one for each shard, or one for the ledger of a key. Otherwise empty
  * @param time the time to see, or null
+ * @param sinceExpired whether the entries show that have expired since. A verified or proved read needs a time for that
  */
-public record AsOf(List<Long> heights, @Nullable Instant time) {
+public record AsOf(List<Long> heights, @Nullable Instant time, boolean sinceExpired) {
     /** The present. */
     public static final AsOf NOW = new AsOf(List.of(), null);
 
@@ -25,6 +30,43 @@ public record AsOf(List<Long> heights, @Nullable Instant time) {
         if (heights.stream().anyMatch(height -> height < 0)) {
             throw new IllegalArgumentException("the height of a block is at least 0, not " + heights);
         }
+    }
+
+    /** A moment without the entries that have expired since. */
+    public AsOf(List<Long> heights, @Nullable Instant time) {
+        this(heights, time, false);
+    }
+
+    /** The same moment with the entries that have expired since. */
+    public AsOf withSinceExpired() {
+        return new AsOf(heights, time, !equals(NOW));
+    }
+
+    /**
+     * The time at which a verified or proved read judges expiry.
+     *
+     * @hidden
+     */
+    @Internal
+    public Instant expiryTime(Instant now) {
+        if (sinceExpired && time == null) {
+            throw new IllegalArgumentException(
+                    "a verified read shows what has expired since only at a time or a date, not at the height " + this);
+        }
+        return sinceExpired && time != null ? time : now;
+    }
+
+    /**
+     * The same moment for a store.
+     *
+     * @hidden
+     */
+    @Internal
+    public ReadPoint point() {
+        ReadPoint point = time != null
+                ? ReadPoint.NOW.time(TimeText.parse(time.toString()))
+                : heights.isEmpty() ? ReadPoint.NOW : ReadPoint.NOW.cut(new Cut(heights));
+        return point.sinceExpired(sinceExpired);
     }
 
     /** The state after the block of this height. */

@@ -12,6 +12,7 @@ import io.blockdb.client.wire.CancellableOperation;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
@@ -232,6 +233,11 @@ public final class BlockDbClient implements AutoCloseable {
         return runner.await(getting(key, time));
     }
 
+    /** Like {@link #get(Key)}, at any moment. */
+    public Optional<Revision> get(Key key, AsOf asOf) {
+        return runner.await(getting(key, asOf.point()));
+    }
+
     private Function<CancellableOperation, CompletableFuture<Optional<Revision>>> getting(
             Key key, @Nullable Object at) {
         ApiCall<Optional<Map.Entry<LedgerId, Revision>>> call = EntryCalls.get(
@@ -339,6 +345,11 @@ public final class BlockDbClient implements AutoCloseable {
         Checkpoint remembered = trusted == null ? null : TrustedLedger.load(store);
         return runner.call(
                 AdminCalls.verify(VerifyScope.ALL, remembered).within(longest).map(ResultConverter::verified));
+    }
+
+    /** What has happened to the records of a table between two moments. A null {@code from} is before the first entry. */
+    public Diff diff(@Nullable AsOf from, AsOf to, DiffQuery query) {
+        return new Diff(runner, from == null ? null : from.point(), to.point(), query);
     }
 
     // ---- Finding by content

@@ -105,6 +105,11 @@ public final class Find {
         return with("scan_limit", entries);
     }
 
+    /** Searches a past state with the entries that have expired since. */
+    public Find withSinceExpired() {
+        return with("since_expired", true);
+    }
+
     private Find with(String name, Object value) {
         Map<String, Object> changed = new TreeMap<>(parameters);
         changed.put(name, value);

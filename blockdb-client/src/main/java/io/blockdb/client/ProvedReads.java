@@ -1,15 +1,19 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.trust.DiffRead;
 import io.blockdb.client.trust.StatePager;
 import io.blockdb.client.trust.StateRead;
 import io.blockdb.client.trust.TrustedDatabase;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.RecordChange;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.StateQuestion;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads of proved tables. Each proves that nothing is missing, and is at least as new as this client's last write and
@@ -94,5 +98,16 @@ public final class ProvedReads {
     /** The pages of an answer with their evidence. With shards, they may have only a part of a transaction. */
     public Iterable<ProvedPage> pages(StateQuestion question) {
         return () -> new StatePager(trusted, question);
+    }
+
+    /**
+     * All changes between two moments. It reads the proved list of all keys in the range, with shards one after the other.
+     *
+     * @param from null for before the first entry
+     * @param query its author must be as the ledger has it, because no name is proved
+     * @param changes takes each record once it is checked
+     */
+    public Verdict diff(@Nullable AsOf from, AsOf to, DiffQuery query, Consumer<RecordChange> changes) {
+        return new DiffRead(trusted, from, to, query, clock.instant()).proved(changes);
     }
 }

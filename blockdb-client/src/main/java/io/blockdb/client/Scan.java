@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param reverse whether the last key comes first
  * @param pageSize how many rows one request returns, 1 to 1,000
  * @param cut the cut of shards or the time whose state is read; it takes the place of {@code at}
+ * @param sinceExpired whether a past state has the entries that have expired since
  */
 public record Scan(
         String table,
@@ -29,7 +30,8 @@ public record Scan(
         @Nullable Long at,
         boolean reverse,
         int pageSize,
-        @Nullable String cut) {
+        @Nullable String cut,
+        boolean sinceExpired) {
     private static final int PAGE_SIZE_MAX = 1000;
 
     /**
@@ -44,6 +46,19 @@ public record Scan(
         if (prefix != null && (from != null || to != null)) {
             throw new IllegalArgumentException("a scan can have a prefix or a range, not both");
         }
+    }
+
+    /** A scan without the entries that have expired since. */
+    public Scan(
+            String table,
+            byte @Nullable [] prefix,
+            byte @Nullable [] from,
+            byte @Nullable [] to,
+            @Nullable Long at,
+            boolean reverse,
+            int pageSize,
+            @Nullable String cut) {
+        this(table, prefix, from, to, at, reverse, pageSize, cut, false);
     }
 
     /** A scan without a cut. */
@@ -65,7 +80,7 @@ public record Scan(
 
     /** Selects the keys that begin with these bytes. */
     public Scan prefix(byte[] bytes) {
-        return new Scan(table, bytes, from, to, at, reverse, pageSize, cut);
+        return new Scan(table, bytes, from, to, at, reverse, pageSize, cut, sinceExpired);
     }
 
     /** Selects the keys that begin with the UTF-8 of a text. */
@@ -75,22 +90,22 @@ public record Scan(
 
     /** Selects the keys from this one on, inclusive. */
     public Scan from(byte[] key) {
-        return new Scan(table, prefix, key, to, at, reverse, pageSize, cut);
+        return new Scan(table, prefix, key, to, at, reverse, pageSize, cut, sinceExpired);
     }
 
     /** Selects the keys before this one. */
     public Scan to(byte[] key) {
-        return new Scan(table, prefix, from, key, at, reverse, pageSize, cut);
+        return new Scan(table, prefix, from, key, at, reverse, pageSize, cut, sinceExpired);
     }
 
     /** Reads the state after the block of this height. */
     public Scan at(long height) {
-        return new Scan(table, prefix, from, to, height, reverse, pageSize);
+        return new Scan(table, prefix, from, to, height, reverse, pageSize, null, sinceExpired);
     }
 
     /** Reads the state of all shards at the {@link Page#cut} of an earlier answer. */
     public Scan at(String earlier) {
-        return new Scan(table, prefix, from, to, null, reverse, pageSize, earlier);
+        return new Scan(table, prefix, from, to, null, reverse, pageSize, earlier, sinceExpired);
     }
 
     /** Reads the state of a past time. */
@@ -98,22 +113,31 @@ public record Scan(
         return at(time.toString());
     }
 
+    /** Shows a past state with the entries that have expired since. */
+    public Scan withSinceExpired() {
+        return new Scan(table, prefix, from, to, at, reverse, pageSize, cut, true);
+    }
+
     /** Returns the last key first. */
     public Scan reversed() {
-        return new Scan(table, prefix, from, to, at, true, pageSize, cut);
+        return new Scan(table, prefix, from, to, at, true, pageSize, cut, sinceExpired);
     }
 
     /** Sets the number of rows for each request. */
     public Scan pageSize(int rows) {
-        return new Scan(table, prefix, from, to, at, reverse, rows, cut);
+        return new Scan(table, prefix, from, to, at, reverse, rows, cut, sinceExpired);
     }
 
     ApiCall<PagedQuery.Page> page(EntryDetail detail, @Nullable String cursor) {
-        return PagedQuery.scan(TableName.of(table), range(), reverse, false).page(detail, moment(), cursor, pageSize);
+        return PagedQuery.scan(TableName.of(table), range(), reverse, false)
+                .sinceExpired(sinceExpired)
+                .page(detail, moment(), cursor, pageSize);
     }
 
     ApiCall<PagedQuery.Page> count(@Nullable String cursor) {
-        return PagedQuery.scan(TableName.of(table), range(), false, false).count(moment(), cursor);
+        return PagedQuery.scan(TableName.of(table), range(), false, false)
+                .sinceExpired(sinceExpired)
+                .count(moment(), cursor);
     }
 
     KeyRange range() {

@@ -38,7 +38,11 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
         /** A row has no value, and no receipt shows an erasure. */
         WITHHELD_VALUES("Not proved: the values that are withheld."),
         /** The ledger records writes, and not what they depended on. */
-        CONDITIONS("Not proved: what was read before the write, and its conditions.");
+        CONDITIONS("Not proved: what was read before the write, and its conditions."),
+        /** A proof of state shows what was written, and the server says what was erased. */
+        ERASURES("Not proved: that no further value was erased."),
+        /** A moment was given as a height, and its time decides what had expired. */
+        EXPIRY("Not proved: the time of the block, which decides what had expired.");
 
         private final String sentence;
 

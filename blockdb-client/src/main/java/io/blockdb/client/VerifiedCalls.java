@@ -1,14 +1,18 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.trust.DiffRead;
 import io.blockdb.client.trust.ReceiptRead;
 import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.client.trust.WriteCheck;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.RecordChange;
 import io.blockdb.proof.StateQuestion;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and reads whose results come from evidence alone. They work in every table. A read shows real revisions; {@link
@@ -128,5 +132,16 @@ public final class VerifiedCalls {
      */
     public Answer read(StateQuestion question, AsOf asOf) {
         return new ReceiptRead(trusted, question, asOf, clock.instant()).begin();
+    }
+
+    /**
+     * Real changes between two moments, in the order of their keys. Each revision costs one request.
+     *
+     * @param from null for before the first entry
+     * @param query its author must be as the ledger has it, because no name is proved
+     * @param changes takes each record once it is checked
+     */
+    public Verdict diff(@Nullable AsOf from, AsOf to, DiffQuery query, Consumer<RecordChange> changes) {
+        return new DiffRead(trusted, from, to, query, clock.instant()).verified(changes);
     }
 }

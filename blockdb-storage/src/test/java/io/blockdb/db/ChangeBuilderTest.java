@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.TableName;
 import io.blockdb.db.RecordChange.Event;
 import io.blockdb.db.RecordChange.Kind;
-import io.blockdb.db.diff.ChangeBuilder;
-import io.blockdb.db.diff.TotalsBuilder;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.List;
@@ -24,8 +22,8 @@ class ChangeBuilderTest {
         }
 
         @Override
-        public Event written(Kind kind) {
-            return new Event(kind, sequence, sequence, "");
+        public ChangeBuilder.LazyEvent written(Kind kind) {
+            return () -> new Event(kind, sequence, sequence, "");
         }
 
         @Override

@@ -5,6 +5,7 @@ import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EmbeddedDatabase;
 import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.SinceExpiredOption;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -109,6 +111,9 @@ public final class FindCommand extends BaseCommand {
             description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
     private @Nullable AtOption at;
 
+    @Mixin
+    private SinceExpiredOption sinceExpired;
+
     @Option(
             names = "--scan-limit",
             paramLabel = "N",
@@ -170,7 +175,7 @@ public final class FindCommand extends BaseCommand {
     }
 
     private int count(Database db, Query query, OutputFormat format) throws IOException {
-        Moment moment = AtOption.of(db, at);
+        Moment moment = AtOption.of(db, sinceExpired.with(at));
         SearchResultPage counted = moment.find(query, EntryDetail.KEY, session().cancellation()::check);
         noteIfNone(db, query, counted.count());
         ScanCommand.printCount(out(), session(), format, query.table(), counted.count());
@@ -227,7 +232,7 @@ public final class FindCommand extends BaseCommand {
     private int print(Database db, Query query, OutputFormat format, long most) throws IOException {
         // One more than is shown, to know whether there are more.
         Query page = query.limit((int) Math.min(Query.LIMIT_MAX, most == Long.MAX_VALUE ? most : most + 1));
-        Moment moment = AtOption.of(db, at);
+        Moment moment = AtOption.of(db, sinceExpired.with(at));
         long written = 0;
         long examined = 0;
         boolean more = false;

@@ -5,6 +5,7 @@ import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.SingleShardGuard;
 import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.SinceExpiredOption;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
@@ -96,6 +97,9 @@ public final class GetCommand extends BaseCommand {
             description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
     private @Nullable AtOption at;
 
+    @Mixin
+    private SinceExpiredOption sinceExpired;
+
     @Option(names = "--raw", description = "Print only the bytes of the value, without a newline, like --output raw.")
     private boolean raw;
 
@@ -152,11 +156,11 @@ public final class GetCommand extends BaseCommand {
             throw new UsageException("--proved proves more than --receipt: leave that out, and use --proof");
         }
         List<ProvedRevision> found = new ArrayList<>();
-        ProvedRead read = proved.read(session(), database(), StateQuestion.key(name, exact), at);
+        ProvedRead read = proved.read(session(), database(), StateQuestion.key(name, exact), sinceExpired.with(at));
         read.run(found::add);
         byte[] decoded = found.isEmpty() && !proved.isProved() && base64 && !key.exact() ? key.canonicalBase64() : null;
         if (decoded != null) {
-            read = proved.read(session(), database(), StateQuestion.key(name, decoded), at);
+            read = proved.read(session(), database(), StateQuestion.key(name, decoded), sinceExpired.with(at));
             read.run(found::add);
         }
         byte[] value = found.isEmpty() ? null : found.get(0).value();
@@ -222,7 +226,7 @@ public final class GetCommand extends BaseCommand {
 
     private @Nullable Entry get(Database db, TableName name, byte[] bytes, EntryDetail detail) throws IOException {
         try {
-            return AtOption.of(db, at).get(name, bytes, detail);
+            return AtOption.of(db, sinceExpired.with(at)).get(name, bytes, detail);
         } catch (NoSuchMomentException e) {
             throw db.spansShards() ? new UsageException("in the shard of this key, " + e.getMessage()) : e;
         }

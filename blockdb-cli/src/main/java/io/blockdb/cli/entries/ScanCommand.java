@@ -7,6 +7,7 @@ import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.KeyRangeOptions;
+import io.blockdb.cli.frame.SinceExpiredOption;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
@@ -96,6 +97,9 @@ public final class ScanCommand extends BaseCommand {
     private @Nullable AtOption at;
 
     @Mixin
+    private SinceExpiredOption sinceExpired;
+
+    @Mixin
     private ProvedOptions proved;
 
     @Override
@@ -142,7 +146,7 @@ public final class ScanCommand extends BaseCommand {
             throw new UsageException(
                     "--verified and --proved check the whole list in its order: they take no --limit or --reverse");
         }
-        ProvedRead read = proved.read(session(), database(), question, at);
+        ProvedRead read = proved.read(session(), database(), question, sinceExpired.with(at));
         if (count) {
             read.run(revision -> {});
             printCount(out(), session(), format, question.table(), read.rows().count());
@@ -162,7 +166,8 @@ public final class ScanCommand extends BaseCommand {
     private int count(TableName name, KeyRange range, OutputFormat format) throws IOException {
         long keys = database().reading(db -> {
             SingleShardGuard.note(db, name, messages());
-            long found = AtOption.of(db, at).count(name, range, session().cancellation()::check);
+            long found = AtOption.of(db, sinceExpired.with(at))
+                    .count(name, range, session().cancellation()::check);
             if (found == 0) {
                 UnknownTable.note(db, name, messages());
             }
@@ -188,7 +193,7 @@ public final class ScanCommand extends BaseCommand {
     private boolean scan(Database db, TableName name, KeyRange range, OutputFormat format, long most)
             throws IOException {
         SingleShardGuard.note(db, name, messages());
-        Moment moment = AtOption.of(db, at);
+        Moment moment = AtOption.of(db, sinceExpired.with(at));
         StoreScan scan = new StoreScan(
                 name, range, keysOnly ? EntryDetail.KEY : EntryDetail.VALUE, reverse, false, StoreScan.MANY);
         long written = 0;

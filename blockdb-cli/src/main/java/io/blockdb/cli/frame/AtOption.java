@@ -22,9 +22,10 @@ import picocli.CommandLine.TypeConversionException;
  *
  * @param moment the height, or microseconds since the Unix epoch
  * @param cut a cut of several shards. If it is not null, it replaces the height
+ * @param sinceExpired whether the entries show that have expired since
  */
 public record AtOption(
-        boolean isTime, long moment, @Nullable Cut cut) {
+        boolean isTime, long moment, @Nullable Cut cut, boolean sinceExpired) {
     /** In place of a time: the date of today was given. */
     private static final long PRESENT = Long.MAX_VALUE;
 
@@ -33,15 +34,15 @@ public record AtOption(
         @Override
         public AtOption convert(String text) {
             if (text.matches("[0-9]{1,16}(\\.[0-9]{1,16}){1,63}")) {
-                return new AtOption(false, 0, Cut.parse(text, text.split("\\.", -1).length));
+                return new AtOption(false, 0, Cut.parse(text, text.split("\\.", -1).length), false);
             }
             try {
                 if (text.indexOf('-', 1) < 0) {
-                    return new AtOption(false, Long.parseLong(text), null);
+                    return new AtOption(false, Long.parseLong(text), null, false);
                 }
                 Long time =
                         ReadPoint.NOW.time(text, LocalDate.now(ZoneOffset.UTC)).micros();
-                return new AtOption(true, time == null ? PRESENT : time, null);
+                return new AtOption(true, time == null ? PRESENT : time, null, false);
             } catch (NumberFormatException e) {
                 throw new TypeConversionException(
                         "'" + text + "' is neither the height of a block nor a time such as 2026-06-30T23:59:59Z");
@@ -56,9 +57,10 @@ public record AtOption(
         if (at == null || (at.isTime && at.moment == PRESENT)) {
             return AsOf.NOW;
         }
-        return at.isTime
+        AsOf asOf = at.isTime
                 ? AsOf.time(Instant.EPOCH.plus(at.moment, ChronoUnit.MICROS))
                 : new AsOf(at.cut != null ? at.cut.heights() : List.of(at.moment), null);
+        return at.sinceExpired ? asOf.withSinceExpired() : asOf;
     }
 
     /**
@@ -76,7 +78,8 @@ public record AtOption(
         }
         if (at.isTime || at.cut != null) {
             try {
-                return db.read(at.cut != null ? ReadPoint.NOW.cut(at.cut) : ReadPoint.NOW.time(at.moment));
+                return db.read((at.cut != null ? ReadPoint.NOW.cut(at.cut) : ReadPoint.NOW.time(at.moment))
+                        .sinceExpired(at.sinceExpired));
             } catch (IllegalArgumentException e) {
                 throw new UsageException("--at: " + e.getMessage());
             }
@@ -90,6 +93,6 @@ public record AtOption(
         if (height < 0 || height > newest) {
             throw new UsageException("--at " + height + ": there is no such block, the newest is " + newest);
         }
-        return db.read(ReadPoint.NOW.cut(new Cut(List.of(height))));
+        return db.read(ReadPoint.NOW.cut(new Cut(List.of(height))).sinceExpired(at.sinceExpired));
     }
 }

@@ -101,7 +101,7 @@ public final class CheckStateCommand extends BaseCommand {
         OutputFormat format = format();
         StateQuestion question = question(table.toRead());
         Keyring keyring = keys.keyring(messages());
-        StateRows answer = new StateRows(question, session(), false);
+        StateRows answer = new StateRows(question, session().clock().instant(), false);
         List<ProvedState> ends;
         try {
             // Nothing is shown unless all is valid, and a list may not fit into memory. So the file is read twice.
@@ -109,7 +109,7 @@ public final class CheckStateCommand extends BaseCommand {
             List<Long> heights = heights("--at", at != null ? at : StateFile.cutOf(file));
             ends = check(question, heights, keyring, answer, revision -> {}, late);
             if (answer.count() > 0 || !late.isEmpty() || format != OutputFormat.TABLE) {
-                StateRows again = new StateRows(question, session(), false);
+                StateRows again = new StateRows(question, session().clock().instant(), false);
                 try (Rows rows = Rows.of(format, session(), StateRows.COLUMNS)) {
                     ends = check(question, heights, keyring, again, revision -> rows.add(again.cells(revision)), late);
                 }

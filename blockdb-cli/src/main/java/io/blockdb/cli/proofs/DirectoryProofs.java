@@ -2,12 +2,12 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
-import io.blockdb.base.TimeText;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EmbeddedDatabase;
 import io.blockdb.client.AsOf;
 import io.blockdb.client.trust.ProofSource;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Bundle;
@@ -20,7 +20,7 @@ import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.Wanted;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.proof.evidence.WriteProof;
-import io.blockdb.service.Cut;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.EntryKey;
 import io.blockdb.service.LedgerEvidence;
@@ -32,7 +32,6 @@ import io.blockdb.service.StoreScan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -130,19 +129,6 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Proo
         return read(() -> db.proofs().prove(question));
     }
 
-    private static @Nullable Long micros(AsOf asOf) {
-        Instant time = asOf.time();
-        return time == null ? null : TimeText.parse(time.toString());
-    }
-
-    private Moment moment(AsOf asOf) throws IOException {
-        Long micros = micros(asOf);
-        return db.read(
-                micros != null
-                        ? ReadPoint.NOW.time(micros)
-                        : asOf.heights().isEmpty() ? ReadPoint.NOW : ReadPoint.NOW.cut(new Cut(asOf.heights())));
-    }
-
     private LedgerEvidence evidence() {
         return new LedgerEvidence(engine(), () -> checkpoint(null, Long.MAX_VALUE));
     }
@@ -150,7 +136,12 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Proo
     @Override
     public MomentProof moment(TableName table, AsOf asOf) {
         return read(() -> new MomentProof(
-                List.of(evidence().moment(moment(asOf).cut().height(0), micros(asOf), false, ReceiptRights.ALL)),
+                List.of(evidence()
+                        .moment(
+                                db.read(asOf.point()).cut().height(0),
+                                asOf.point().micros(),
+                                false,
+                                ReceiptRights.ALL)),
                 List.of()));
     }
 
@@ -184,7 +175,8 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Proo
         int most = Objects.requireNonNullElse(limit, PAGE);
         return read(() -> {
             List<Hint> hints = new ArrayList<>();
-            try (ScanCursor keys = moment(asOf).scan(new StoreScan(table, rest, EntryDetail.KEY, false, true, most))) {
+            try (ScanCursor keys =
+                    db.read(asOf.point()).scan(new StoreScan(table, rest, EntryDetail.KEY, false, true, most))) {
                 while (keys.next()) {
                     if (hints.size() == most) {
                         return new Hints(hints, HexFormat.of().formatHex(keys.key()), asOf.heights());
@@ -207,5 +199,10 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Proo
                         .toList(),
                 page.next() < 0 ? null : Long.toString(page.next()),
                 List.of());
+    }
+
+    @Override
+    public DiffResult diff(@Nullable ReadPoint from, ReadPoint to, DiffQuery query) {
+        return read(() -> db.read(to).diff(from, query));
     }
 }

@@ -38,13 +38,17 @@ public final class ProvedOptions {
     /** Whether the answer is checked. */
     public boolean asked() {
         ReceiptFile.check("--proof", file);
-        if (verified && isProved()) {
+        return asked(verified, isProved(), verifierKeys);
+    }
+
+    static boolean asked(boolean verified, boolean proved, List<String> verifierKeys) {
+        if (verified && proved) {
             throw new UsageException("--proved proves more than --verified: leave that out");
         }
-        if (!verifierKeys.isEmpty() && !verified && !isProved()) {
+        if (!verifierKeys.isEmpty() && !verified && !proved) {
             throw new UsageException("--verifier-key needs --verified or --proved");
         }
-        return verified || isProved();
+        return verified || proved;
     }
 
     /** Whether a proof of state is asked for. */

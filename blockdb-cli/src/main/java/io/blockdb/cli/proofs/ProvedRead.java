@@ -68,7 +68,7 @@ public final class ProvedRead {
         this.asOf = asOf;
         this.proved = proved;
         this.file = file;
-        this.rows = new StateRows(question, session, true);
+        this.rows = new StateRows(question, asOf.expiryTime(session.clock().instant()), true);
     }
 
     /** Lets a directory read what the proofs of a table lack, and shows the progress. */

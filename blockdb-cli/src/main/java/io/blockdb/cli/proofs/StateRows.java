@@ -2,7 +2,6 @@ package io.blockdb.cli.proofs;
 
 import static io.blockdb.cli.proofs.CheckReceiptCommand.exactly;
 
-import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Column;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedState;
@@ -10,7 +9,6 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateRoot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
-import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.time.Instant;
@@ -51,10 +49,10 @@ public final class StateRows {
     }
 
     /** @param erasuresChecked whether a missing value is known to be erased or withheld */
-    StateRows(StateQuestion question, CliSession session, boolean erasuresChecked) {
+    StateRows(StateQuestion question, Instant now, boolean erasuresChecked) {
         this.erasuresChecked = erasuresChecked;
         this.question = question;
-        this.now = TimeToLive.expiry(session.clock(), 0);
+        this.now = ChronoUnit.MICROS.between(Instant.EPOCH, now);
     }
 
     /**

@@ -30,13 +30,10 @@ import io.blockdb.service.StoreScan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
@@ -312,20 +309,16 @@ final class RemoteMoment implements Moment {
     /** The server decides which names the caller may know. */
     @Override
     public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
-        String start = from == null
-                ? null
-                : Objects.requireNonNullElse(
-                        from.text(), LocalDate.now(ZoneOffset.UTC).toString());
         Cut heights = cutOf(query.table());
         Long time = point.isPresent()
                 ? Long.valueOf(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()))
                 : point.micros();
-        String end = heights == null ? null : point.dated(heights, time).text();
+        ReadPoint end = heights == null ? point : point.dated(heights, time);
         DiffResult result;
         try {
-            result = execute(DiffCalls.page(start, end, query, false));
+            result = execute(DiffCalls.page(from, end, query, false));
         } catch (IllegalArgumentException e) {
-            result = execute(DiffCalls.page(start, end, query, true));
+            result = execute(DiffCalls.page(from, end, query, true));
         }
         fix(result.to().cut());
         point = result.to().in(point);

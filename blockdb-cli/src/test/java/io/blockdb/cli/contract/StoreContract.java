@@ -11,11 +11,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
 import io.blockdb.db.DueCount;
+import io.blockdb.db.FieldChange;
 import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
+import io.blockdb.db.RecordChange;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
@@ -25,6 +29,7 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
@@ -39,9 +44,11 @@ import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -164,6 +171,34 @@ public abstract class StoreContract {
         assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.DeleteIndex(once, "none"), ""));
 
         assertEquals(List.of("k"), keys(read(ReadPoint.NOW).scan(StoreScan.of(once, KeyRange.all(), EntryDetail.KEY))));
+    }
+
+    @Test
+    void theChangesOfAPeriodComeInPagesOfOneMoment() throws IOException {
+        TableName table = filled();
+        ReadPoint from = ReadPoint.NOW.cut(read(ReadPoint.NOW).cut());
+        write(new WriteBatch().put(table, bytes(key(1)), bytes("{\"n\":7}")).delete(table, bytes(key(2))));
+        DiffQuery query = DiffQuery.of(table)
+                .by(Objects.requireNonNullElse(author().name(), author().id()))
+                .limit(1);
+        Moment now = read(ReadPoint.NOW);
+
+        DiffResult first = now.diff(from, query);
+        write(new WriteBatch().put(table, bytes(key(2)), bytes("again")));
+        DiffResult second =
+                now.diff(first.start(), query.limit(10).after(first.page().next()));
+
+        assertEquals(
+                List.of(new FieldChange("n", "1", "7")),
+                first.page().changes().get(0).fields());
+        assertEquals(author().name(), first.names().get(author().id()));
+        assertEquals(
+                List.of(RecordChange.Kind.DELETED),
+                second.page().changes().stream().map(RecordChange::kind).toList());
+        assertEquals(
+                List.of(new DiffTotals.Sum("n", new BigDecimal(3), new BigDecimal(7), 0)),
+                now.diff(from, query.totals("n")).page().totals().sums());
+        assertFails(ErrorCode.INVALID, () -> read(from).diff(ReadPoint.NOW, query));
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.blockdb.client.UnprovedException;
 import io.blockdb.client.Verdict;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.StateQuestion;
 import java.time.Instant;
@@ -32,6 +33,7 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
     private final Deque<ProvedRevision> rows = new ArrayDeque<>();
     private @Nullable ProvedRevision first;
     private @Nullable ProvedRevision last;
+    private boolean withAbsent;
     private boolean ended;
     private @Nullable RuntimeException failure;
 
@@ -41,6 +43,7 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
         this.question = question;
         this.findings = new Findings(trusted);
         this.now = micros(now);
+        this.withAbsent = question.kind() == StateQuestion.Kind.HISTORY;
     }
 
     static long micros(Instant time) {
@@ -49,8 +52,12 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
 
     /** Whether leaf data that was checked has a salt. */
     static boolean isSalted(byte[] leaf) {
+        return leaf(leaf).saltLength() > 0;
+    }
+
+    static EntryLeaf leaf(byte[] checked) {
         try {
-            return EntryLeaf.parse(leaf, 0, leaf.length).saltLength() > 0;
+            return EntryLeaf.parse(checked, 0, checked.length);
         } catch (MalformedException e) {
             throw new IllegalArgumentException(e);
         }
@@ -69,10 +76,13 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
      */
     final void add(LedgerId ledger, ProvedRevision revision, boolean salted) {
         last = revision;
-        if (question.kind() != StateQuestion.Kind.HISTORY && !revision.existsAt(now)) {
+        if (!withAbsent && !revision.existsAt(now)) {
             return;
         }
-        ProvedRevision row = revision.state() == ProvedRevision.State.WITHHELD && salted
+        ProvedEntry erasure = revision.state() == ProvedRevision.State.WITHHELD && salted
+                ? trusted.erasureOf(ledger, revision.sequence())
+                : null;
+        ProvedRevision row = erasure != null
                 ? new ProvedRevision(
                         revision.key(),
                         false,
@@ -81,13 +91,19 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
                         revision.expiresAt(),
                         revision.sequence(),
                         revision.height(),
-                        trusted.erasureOf(ledger, revision.sequence()))
+                        erasure.sequence())
                 : revision;
         if (row.state() == ProvedRevision.State.WITHHELD) {
             findings.leavesOpen(Verdict.Caveat.WITHHELD_VALUES);
         }
         first = first == null ? row : first;
         rows.add(row);
+    }
+
+    /** Makes rows of deleted and expired keys too. */
+    final Answer withAbsent() {
+        withAbsent = true;
+        return this;
     }
 
     final boolean hasRows() {

@@ -39,6 +39,12 @@ final class Findings {
         heights.merge(ledger, height, Math::max);
     }
 
+    /** The result rests on that of another read. */
+    void include(Verdict other) {
+        keys.addAll(other.keys());
+        unproved.addAll(other.unproved());
+    }
+
     void leavesOpen(Verdict.Caveat caveat) {
         unproved.add(caveat);
     }

@@ -5,9 +5,11 @@ import io.blockdb.base.TableName;
 import io.blockdb.client.AsOf;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.DiffCalls;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.PagedQuery;
 import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.ProvedTables;
@@ -22,7 +24,9 @@ import io.blockdb.proof.Wanted;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ReadPoint;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -156,5 +160,10 @@ public record HttpProofs(Sender sender, boolean cosigns) implements ProofSource 
                         .toList(),
                 page.cursor(),
                 cut == null ? List.of() : cut.heights());
+    }
+
+    @Override
+    public DiffResult diff(@Nullable ReadPoint from, ReadPoint to, DiffQuery query) {
+        return sender.call(DiffCalls.page(from, to, query, true));
     }
 }

@@ -3,6 +3,7 @@ package io.blockdb.client.trust;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.AsOf;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.KeyRange;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
@@ -14,6 +15,8 @@ import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.Wanted;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.proof.evidence.WriteProof;
+import io.blockdb.service.DiffResult;
+import io.blockdb.service.ReadPoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -100,4 +103,7 @@ public interface ProofSource {
 
     /** All entries of a key, the oldest first. */
     Hints history(TableName table, byte[] key, @Nullable String cursor);
+
+    /** A page of the changes between two moments. */
+    DiffResult diff(@Nullable ReadPoint from, ReadPoint to, DiffQuery query);
 }

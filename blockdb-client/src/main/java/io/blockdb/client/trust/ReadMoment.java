@@ -10,9 +10,11 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Demands;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.proof.evidence.ProvedMoment;
+import io.blockdb.service.Cut;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -36,6 +38,9 @@ final class ReadMoment {
 
     /** The ids of the late transactions; null if the server is too old to name them. */
     private @Nullable List<String> lateIds = List.of();
+
+    /** Null until they are needed. */
+    private @Nullable List<ProvedMoment.LateEntry> lateEntries;
 
     /** A transaction that is committed inside the cut, and its entries after the cut. */
     record Late(ProvedBundle bundle, List<ProvedMoment.LateEntry> entries) {}
@@ -79,6 +84,33 @@ final class ReadMoment {
     /** The last block of each ledger; empty for the present without a cut. */
     Map<LedgerId, Long> heights() {
         return heights;
+    }
+
+    /** The heights of all ledgers that are used, also for the present of one ledger. */
+    Cut cut() {
+        if (heights.isEmpty()) {
+            ask();
+        }
+        if (heights.isEmpty()) {
+            throw UnprovedException.of("the server cannot name its newest block: upgrade the server", "", null);
+        }
+        return new Cut(used.stream().map(heights::get).toList());
+    }
+
+    /** Whether an entry with a receipt belongs to this state. */
+    boolean includes(ProvedEntry entry) {
+        LedgerId ledger = entry.checkpoint().origin().ledgerId();
+        Instant time = asked.time();
+        if (entry.height() <= heights.getOrDefault(ledger, Long.MAX_VALUE)) {
+            return time == null || entry.timestamp() <= CheckedRead.micros(time);
+        }
+        if (lateEntries == null) {
+            lateEntries = late().stream()
+                    .flatMap(transaction -> transaction.entries().stream())
+                    .toList();
+        }
+        return lateEntries.stream()
+                .anyMatch(each -> each.ledger().equals(ledger) && each.sequence() == entry.sequence());
     }
 
     /** Whether a cut of shards comes without its late transactions. */

@@ -12,7 +12,6 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.StateQuestion;
-import io.blockdb.proof.evidence.ProvedMoment.LateEntry;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -34,7 +33,6 @@ public final class ReceiptRead extends CheckedRead {
     private final Deque<Hint> hints = new ArrayDeque<>();
     private boolean listed;
     private @Nullable String cursor;
-    private @Nullable List<LateEntry> late;
     private @Nullable ProvedReceipt receipt;
 
     /**
@@ -44,7 +42,7 @@ public final class ReceiptRead extends CheckedRead {
      * @throws IllegalArgumentException if the question names blocks or a page
      */
     public ReceiptRead(TrustedDatabase trusted, StateQuestion question, AsOf asked, Instant now) {
-        super(trusted, whole(question), now);
+        super(trusted, whole(question), asked.expiryTime(now));
         this.asked = asked;
         this.moment = new ReadMoment(trusted, question, asked, findings, false);
         if (question.kind() != StateQuestion.Kind.KEY) {
@@ -98,7 +96,7 @@ public final class ReceiptRead extends CheckedRead {
         checkOrder(hint);
         ProvedReceipt found = receiptOf(hint);
         if (question.kind() == StateQuestion.Kind.HISTORY) {
-            return isInMoment(found) && take(found);
+            return moment.includes(found.entry()) && take(found);
         }
         findings.leavesOpen(Caveat.NEWEST);
         return take(requireInMoment(found));
@@ -187,24 +185,8 @@ public final class ReceiptRead extends CheckedRead {
         return entry.checkpoint().origin().ledgerId();
     }
 
-    private boolean isInMoment(ProvedReceipt found) {
-        ProvedEntry entry = found.entry();
-        Long height = moment.heights().get(ledgerOf(entry));
-        Instant time = asked.time();
-        if (height == null || entry.height() <= height) {
-            return time == null || entry.timestamp() <= micros(time);
-        }
-        if (late == null) {
-            late = moment.late().stream()
-                    .flatMap(transaction -> transaction.entries().stream())
-                    .toList();
-        }
-        return late.stream()
-                .anyMatch(each -> each.ledger().equals(ledgerOf(entry)) && each.sequence() == entry.sequence());
-    }
-
     private ProvedReceipt requireInMoment(ProvedReceipt found) {
-        if (!isInMoment(found)) {
+        if (!moment.includes(found.entry())) {
             throw UnprovedException.of(
                     "the state at " + asked + " was asked for, but the key "
                             + KeyText.of(found.entry().key()) + " is from the later block "

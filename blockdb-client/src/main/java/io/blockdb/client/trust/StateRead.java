@@ -62,7 +62,7 @@ public final class StateRead extends CheckedRead {
             Instant now,
             @Nullable Consumer<String> file,
             boolean aged) {
-        super(trusted, question, now);
+        super(trusted, question, asked.expiryTime(now));
         this.file = file;
         this.late = new LateRows(question);
         boolean fixed = question.at().isPresent() || question.cursor() != null;

@@ -362,19 +362,18 @@ public final class TrustedDatabase {
         return proved;
     }
 
-    /** The sequence of the entry that has erased a value; -1 if the source shows none. */
-    long erasureOf(LedgerId id, long sequence) {
+    /** The entry that has erased a value; null if the source shows none. */
+    @Nullable
+    ProvedEntry erasureOf(LedgerId id, long sequence) {
         byte[] key = ByteBuffer.allocate(Long.BYTES).putLong(sequence).array();
         try {
             ProvedReceipt erasure = receipt(id, named(id), ERASURES, key, null);
-            return erasure == null || erasure.entry().deletion()
-                    ? -1
-                    : erasure.entry().sequence();
+            return erasure == null || erasure.entry().deletion() ? null : erasure.entry();
         } catch (RefusedException e) {
             if (!e.error().equals("Forbidden")) {
                 throw e;
             }
-            return -1;
+            return null;
         }
     }
 

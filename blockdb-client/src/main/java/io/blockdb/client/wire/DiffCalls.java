@@ -10,8 +10,11 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.DiffResult;
+import io.blockdb.service.ReadPoint;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -27,19 +30,19 @@ public final class DiffCalls {
     private DiffCalls() {}
 
     /**
-     * A page of the changes between two moments, each as {@code at} or null.
+     * A page of the changes between two moments.
      *
      * @param usualLength whether the server chooses the length of the page
      */
     public static ApiCall<DiffResult> page(
-            @Nullable String from, @Nullable String to, DiffQuery query, boolean usualLength) {
+            @Nullable ReadPoint from, ReadPoint to, DiffQuery query, boolean usualLength) {
         byte[] cursor = query.position();
         boolean totals = query.output() == DiffQuery.Content.TOTALS;
         ApiRequest request = ApiRequest.get("/api/v1/diff")
                 .with("table", query.table())
                 .with("encoding", "base64")
-                .with("from", from)
-                .with("to", to)
+                .with("from", from == null ? null : from.isPresent() ? LocalDate.now(ZoneOffset.UTC) : from.text())
+                .with("to", to.text())
                 .with("from_key", query.range().from())
                 .with("to_key", query.range().to())
                 .with(

@@ -114,8 +114,17 @@ public final class PagedQuery {
      */
     public static PagedQuery find(TableName table, Map<String, ?> parameters) {
         ApiRequest request = begin("/api/v1/find", table);
-        for (String name :
-                List.of("where", "order", "fields", "group_by", "sum", "min", "max", "scan_limit", "no_index")) {
+        for (String name : List.of(
+                "where",
+                "order",
+                "fields",
+                "group_by",
+                "sum",
+                "min",
+                "max",
+                "scan_limit",
+                "no_index",
+                "since_expired")) {
             Object value = parameters.get(name);
             request = request.with(name, "".equals(value) ? null : value);
         }
@@ -145,6 +154,11 @@ public final class PagedQuery {
             parameters.put("scan_limit", query.scanMax());
         }
         return find(query.table(), parameters);
+    }
+
+    /** The same listing with or without the entries that have expired since its moment. */
+    public PagedQuery sinceExpired(boolean shown) {
+        return new PagedQuery(table, ApiRequest.get(path).with("since_expired", shown));
     }
 
     /** Asks for a page of a length, or with null for one of the server's usual length. */

@@ -72,7 +72,8 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         return request.getCount() ? query.counting() : query;
     }
 
-    private static Query read(String name, String text, Function<String, Query> reader) {
+    /** Reads a field, and names it if it is refused. */
+    static <T> T read(String name, String text, Function<String, T> reader) {
         try {
             return reader.apply(text);
         } catch (IllegalArgumentException e) {

@@ -10,6 +10,7 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DatedCut;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.HostedStore;
@@ -121,7 +122,12 @@ record GrpcArguments(ServerConfig config) {
         ReadPoint now = ReadPoint.NOW
                 .consistency(consistency, lag)
                 .announcing(length -> call.memory().acquire((long) VALUE_COPIES * length));
-        String text = options.getAt();
+        return point(now, "at", options.getAt(), store, oneKey).sinceExpired(options.getSinceExpired());
+    }
+
+    /** The moment that a field names; the present if it is empty. */
+    static ReadPoint point(ReadPoint now, String field, String text, HostedStore store, boolean oneKey)
+            throws IOException {
         if (text.isEmpty()) {
             return now;
         }
@@ -129,9 +135,13 @@ record GrpcArguments(ServerConfig config) {
             return now.time(text, LocalDate.now(ZoneOffset.UTC));
         }
         int ledgers = store.ledgers().size();
+        DatedCut dated = DatedCut.parse(text, ledgers);
+        if (dated != null) {
+            return dated.in(now);
+        }
         Cut cut = Cut.parse(text, oneKey && text.indexOf('.') < 0 ? 1 : ledgers);
         if (cut == null) {
-            throw new IllegalArgumentException("at must be a date, a time, or "
+            throw new IllegalArgumentException(field + " must be a date, a time, or "
                     + (ledgers == 1 ? "a height" : "the at of an earlier answer") + "; is '" + text + "'");
         }
         return now.cut(cut);

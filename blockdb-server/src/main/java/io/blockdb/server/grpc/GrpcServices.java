@@ -38,6 +38,7 @@ public record GrpcServices(
                         new WriteMethods(arguments).methods(),
                         new ReadMethods(arguments, proving).methods(),
                         new FindMethod(arguments, config.get(ServerSettings.REQUEST_TIMEOUT), requests).methods(),
+                        new DiffMethod(requests).methods(),
                         new WatchMethod(arguments, feed).methods(),
                         new TransactionMethods(arguments, config, node.nodeId(), transactions).methods(),
                         TableMethods.methods(),

@@ -30,12 +30,16 @@ import io.blockdb.v1.AlterTableRequest;
 import io.blockdb.v1.AlterTableResponse;
 import io.blockdb.v1.BatchRequest;
 import io.blockdb.v1.BatchResponse;
+import io.blockdb.v1.ChangeKind;
+import io.blockdb.v1.ChangedRecord;
 import io.blockdb.v1.Commit;
 import io.blockdb.v1.Condition;
 import io.blockdb.v1.CreateTableRequest;
 import io.blockdb.v1.CreateTableResponse;
 import io.blockdb.v1.DeleteRequest;
 import io.blockdb.v1.Detail;
+import io.blockdb.v1.DiffRequest;
+import io.blockdb.v1.DiffResponse;
 import io.blockdb.v1.Entry;
 import io.blockdb.v1.FindRequest;
 import io.blockdb.v1.FindResponse;
@@ -244,6 +248,29 @@ abstract class GrpcContract {
         assertEquals(
                 numbered(IntStream.range(10, 20)),
                 keys(client.start(scan, ScanResponse.parser()).rest()));
+    }
+
+    @Test
+    void aDiffListsAndSums() throws IOException {
+        client.call(CreateTableRequest.newBuilder().setName("diff").setPolicy(Policy.POLICY_VERSIONED));
+        client.call(batch("diff", 0, 10, "{\"n\":1}"));
+        DiffRequest.Builder diff = DiffRequest.newBuilder().setTable("diff");
+        diff.setSince(client.call(diff, DiffResponse.parser()).getAt());
+        client.call(batch("diff", 5, 1_200, "{\"n\":0.5}"));
+
+        List<ChangedRecord> changes = client.start(diff.clone().setLimit(1_100), DiffResponse.parser()).rest().stream()
+                .flatMap(message -> message.getChangesList().stream())
+                .toList();
+        DiffResponse totals = client.call(diff.addKinds("changed").setSum("n"), DiffResponse.parser());
+
+        assertEquals(
+                numbered(IntStream.range(5, 1_105)),
+                changes.stream().map(change -> change.getKey().toStringUtf8()).toList());
+        assertEquals("{\"n\":1}", changes.get(4).getBefore().getValue().toStringUtf8());
+        assertEquals("0.5", changes.get(4).getFields(0).getAfter());
+        assertEquals(ChangeKind.CHANGE_KIND_ADDED, changes.get(5).getKind());
+        assertEquals(5, totals.getCountsOrThrow("changed"));
+        assertEquals("2.5", totals.getSums(0).getAfter());
     }
 
     @Test

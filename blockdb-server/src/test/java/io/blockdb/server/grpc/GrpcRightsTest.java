@@ -33,6 +33,7 @@ import io.blockdb.v1.Condition;
 import io.blockdb.v1.CreateTableRequest;
 import io.blockdb.v1.DeleteRequest;
 import io.blockdb.v1.Detail;
+import io.blockdb.v1.DiffRequest;
 import io.blockdb.v1.FindRequest;
 import io.blockdb.v1.GetBundleRequest;
 import io.blockdb.v1.GetCheckpointsRequest;
@@ -178,6 +179,10 @@ final class GrpcRightsTest {
                 new Row(Set.of(), ScanRequest.newBuilder().setTable("_credentials")),
                 new Row(READS, ScanRequest.newBuilder().setTable("t")),
                 new Row(READS, FindRequest.newBuilder().setTable("t")),
+                new Row(PROVES, DiffRequest.newBuilder().setTable("t")),
+                new Row(READS, DiffRequest.newBuilder().setTable("t").setWhere("n > 1")),
+                new Row(READS, DiffRequest.newBuilder().setTable("t").setSum("n")),
+                new Row(Set.of(), DiffRequest.newBuilder().setTable("_credentials")),
                 new Row(READS, HistoryRequest.newBuilder().setTable("t").setKey(key)),
                 new Row(
                         PROVES,

@@ -282,6 +282,7 @@ class OpenApiAnswersTest {
         ask("erase").body("{\"key\":\"nowhere\",\"reason\":\"\"}").expect(404);
         ask("erase").body("{\"key\":\"invoice-17\",\"reason\":\"\"}").expect(409);
         ask("erasures").expect(200);
+        ask("diff").with("table", "customers").expect(200);
         ask("get").with("key", "customer-7").with("table", "customers").expect(410);
         ask("history").with("key", "customer-7").with("table", "customers").expect(200);
         ask("scan").with("table", "customers").expect(200);
@@ -502,6 +503,14 @@ class OpenApiAnswersTest {
     }
 
     /** Tests a server that requires authentication. */
+    private void changedFields() throws IOException {
+        ask("createTable").body("{\"name\":\"books\",\"policy\":\"versioned\"}").expect(201);
+        String put = "{\"table\":\"books\",\"key\":\"k\",\"value\":\"{\\\"n\\\":1}\"}";
+        Answer first = ask("put").body(put).expect(201);
+        ask("put").body(put.replace('1', '2')).expect(201);
+        ask("diff").with("table", "books").with("from", first.field("height")).expect(200);
+    }
+
     private void withAuthentication() throws Exception {
         Path path = directory.resolve("closed");
         String admin;
@@ -538,6 +547,7 @@ class OpenApiAnswersTest {
             ask("watch").with("from", 0).expectEvents("invoice-17");
             tokens();
             new AskingInTransactions(asking).authors();
+            changedFields();
             bodies();
             asking.everywhere(400, request -> request.with("role", "king"));
             asking.everywhere(404, request -> request);

@@ -3,12 +3,14 @@ package io.blockdb.db.diff;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockInfo;
+import io.blockdb.db.ChangeBuilder;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.TotalsBuilder;
 import io.blockdb.db.find.QueryMatcher;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.ExpiryIndex;
@@ -35,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class DiffExecution {
-    /** Work is measured in steps through the index. A page ends after so many, which take about a second. */
+    /** Work is measured in steps through the index. A page ends after so many, which take a few seconds. */
     private static final long WORK_MAX = 16_000_000;
 
     private static final int WORK_OF_LOOKUP = 32;
@@ -48,7 +50,6 @@ public final class DiffExecution {
     private static final int LOADS_OF_STEP = 64;
 
     private static final int VALUE_BYTES_MAX = 16 << 10;
-    private static final int PAGE_BYTES_MAX = 512 << 10;
 
     private final LedgerState state;
     private final BlockInfoCache blocks;
@@ -114,7 +115,9 @@ public final class DiffExecution {
     }
 
     private boolean isFull() {
-        return changes.size() >= query.limit() || bytes >= PAGE_BYTES_MAX || examined + extraWork >= WORK_MAX;
+        return changes.size() >= query.limit()
+                || bytes >= LargeValues.pageBytes(query)
+                || examined + extraWork >= WORK_MAX;
     }
 
     /** Goes through the index, and stops between two keys. Returns whether the range has more. */
@@ -308,8 +311,8 @@ public final class DiffExecution {
         }
 
         @Override
-        public RecordChange.Event written(RecordChange.Kind kind) throws IOException {
-            return event(kind, sequence);
+        public ChangeBuilder.LazyEvent written(RecordChange.Kind kind) {
+            return () -> event(kind, sequence);
         }
 
         @Override

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Adds the values that a {@link DiffExecution} has left out. So the pages of many shards can be merged in little memory. */
 public final class LargeValues {
-    private static final int PAGE_BYTES_MAX = 1 << 20;
+    private static final int PAGE_BYTES_MIN = 512 << 10;
+    private static final int BYTES_OF_RECORD = 512;
     private static final int BYTES_OF_OBJECT = 64;
 
     /** Reads a revision with its value. */
@@ -28,7 +29,7 @@ public final class LargeValues {
         long bytes = 0;
         for (RecordChange change : page.changes()) {
             byte[] key = change.key();
-            if (bytes >= PAGE_BYTES_MAX || loaded.size() == query.limit()) {
+            if (bytes >= 2 * pageBytes(query) || loaded.size() == query.limit()) {
                 return new DiffPage(loaded, page.totals(), key, page.examined());
             }
             RecordChange whole = query.output() != DiffQuery.Content.VALUES
@@ -62,6 +63,11 @@ public final class LargeValues {
                 read.erasureSequence(),
                 value.length(),
                 read.value());
+    }
+
+    /** A page without large values ends after so many bytes. Each page may read the period again, so long ones pay. */
+    static long pageBytes(DiffQuery query) {
+        return Math.max(PAGE_BYTES_MIN, (long) BYTES_OF_RECORD * query.limit());
     }
 
     /** About how much memory a change takes. */

@@ -1,10 +1,7 @@
-package io.blockdb.db.diff;
+package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
-import io.blockdb.db.DiffTotals;
-import io.blockdb.db.Hits;
-import io.blockdb.db.Query;
-import io.blockdb.db.RecordChange;
 import io.blockdb.db.find.QueryMatcher;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -19,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * Counts changed records, and adds up their fields by the rules of a search.
  *
  * <p>Threading: one thread at a time.
+ *
+ * @hidden
  */
+@Internal
 public final class TotalsBuilder {
     private final Map<RecordChange.Kind, Long> counts = new EnumMap<>(RecordChange.Kind.class);
     private final Query sums;
@@ -44,16 +44,19 @@ public final class TotalsBuilder {
         }
     }
 
-    void count(RecordChange.Kind kind) {
+    /** Counts a record. */
+    public void count(RecordChange.Kind kind) {
         counts.merge(kind, 1L, Long::sum);
     }
 
-    void add(boolean isAfter, byte[] key, byte @Nullable [] value) {
+    /** Adds a value to the sums before or after. Null is one that cannot be read. */
+    public void add(boolean isAfter, byte[] key, byte @Nullable [] value) {
         QueryMatcher side = isAfter ? after : before;
         side.recordGaps(key, value, side.place(value) != null);
         side.total();
     }
 
+    /** The totals so far. */
     public DiffTotals build() {
         Hits none = new Hits(List.of(), 0, true, 0, null);
         Hits first = before.completed(none);

@@ -1,7 +1,6 @@
-package io.blockdb.db.diff;
+package io.blockdb.db;
 
-import io.blockdb.db.DiffQuery;
-import io.blockdb.db.RecordChange;
+import io.blockdb.base.Internal;
 import io.blockdb.db.RecordChange.Event;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.RecordChange.Value;
@@ -18,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  *
  * @param <R> the revisions
+ * @hidden
  */
+@Internal
 public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
     private final DiffQuery query;
     private final long fromTime;
@@ -42,23 +43,28 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
 
     /** A revision whose block and value are read only if they are needed. */
     public interface LazyRevision {
+        /** Its sequence. */
         long sequence();
 
+        /** Whether it deletes the key. */
         boolean isDelete();
 
+        /** When it expires; 0 if never. */
         long expiresAt();
 
         /** Whether its value meets the conditions of the query. */
         boolean matches() throws IOException;
 
         /** Its writing, as an event of a kind. */
-        Event written(Kind kind) throws IOException;
+        LazyEvent written(Kind kind);
 
+        /** Reads its block and its value. */
         Value value() throws IOException;
     }
 
     /** An event whose block is read only if it is needed. */
     public interface LazyEvent {
+        /** Reads it. */
         Event get() throws IOException;
     }
 
@@ -103,7 +109,7 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
                 && (newer == null
                         ? expiry <= toTime
                         : !newer.isDelete()
-                                && expiry <= newer.written(Kind.ADDED).timestamp());
+                                && expiry <= newer.written(Kind.ADDED).get().timestamp());
         noteNewer(present && !expired ? Kind.CHANGED : Kind.ADDED);
         if (!present) {
             return;
@@ -124,7 +130,7 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         R revision = newer;
         if (revision != null) {
             Kind kind = revision.isDelete() ? Kind.DELETED : ofPut;
-            note(kind, () -> revision.written(kind));
+            note(kind, revision.written(kind));
         }
     }
 
@@ -147,20 +153,21 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         return hasWantedEvent && meetsConditions;
     }
 
-    Kind kind() {
+    /** The net effect, after {@link #end}. */
+    public Kind kind() {
         if (last == null || afterErased) {
             return Kind.ERASED;
         }
         return after == null ? last : before == null ? Kind.ADDED : Kind.CHANGED;
     }
 
-    @Nullable
-    R before() {
+    /** The value at the first moment, or null. */
+    public @Nullable R before() {
         return before;
     }
 
-    @Nullable
-    R after() {
+    /** The value at the second moment, or null. */
+    public @Nullable R after() {
         return after;
     }
 

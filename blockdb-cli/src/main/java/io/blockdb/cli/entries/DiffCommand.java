@@ -1,0 +1,186 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.SingleShardGuard;
+import io.blockdb.cli.frame.AtOption;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.proofs.CheckedDiff;
+import io.blockdb.client.AsOf;
+import io.blockdb.client.Verdict;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Query;
+import io.blockdb.db.RecordChange;
+import io.blockdb.service.DiffResult;
+import io.blockdb.service.Moment;
+import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.text.Encoding;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code diff}: prints what has happened to the records of a table between two moments. */
+@Command(
+        name = "diff",
+        description = "Print what has changed between two moments, and who did it.",
+        footer = {
+            "",
+            "A moment is the height of a block, a time, or the end of a date in UTC. So --from 2026-03-31 shows",
+            "what has happened after March. A record that was changed and changed back is listed too.",
+            "",
+            "Examples:",
+            "  blockdb-cli diff --table payments --from 2026-03-31",
+            "  blockdb-cli diff --table payments --kind changed,deleted --author ada --output csv",
+            "  blockdb-cli diff --table payments --from 2026-03-31 --where 'total > 1000' --sum total",
+            "  blockdb-cli diff --table payments --prefix 2026-03/ --from 2026-03-31 --proved"
+        })
+public final class DiffCommand extends BaseCommand {
+    @Mixin
+    private TableOption table;
+
+    @Option(
+            names = "--from",
+            paramLabel = "MOMENT",
+            converter = AtOption.Converter.class,
+            description = "The first moment; default: before the first entry.")
+    private @Nullable AtOption from;
+
+    @Option(
+            names = "--to",
+            paramLabel = "MOMENT",
+            converter = AtOption.Converter.class,
+            description = "The second moment; default: now.")
+    private @Nullable AtOption to;
+
+    @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys that begin with this.")
+    private String prefix = "";
+
+    @Option(
+            names = "--key-encoding",
+            paramLabel = "ENCODING",
+            description = "How the prefix is written: text (default), base64 or hex.")
+    private Encoding encoding = Encoding.TEXT;
+
+    @Option(
+            names = "--kind",
+            paramLabel = "KIND",
+            split = ",",
+            description = "Only records that were added, changed, deleted, expired or erased.")
+    private List<String> kinds = new ArrayList<>();
+
+    @Option(names = "--author", paramLabel = "NAME", description = "Only what this author did: a name or an id.")
+    private @Nullable String author;
+
+    @Option(
+            names = "--where",
+            paramLabel = "CONDITIONS",
+            description = "Only records that had such a value in the period, as for 'find'.")
+    private String where = "";
+
+    @Option(names = "--keys-only", description = "Leave the values out.")
+    private boolean keysOnly;
+
+    @Option(names = "--count", description = "Print only how many records there are of each kind.")
+    private boolean count;
+
+    @Option(
+            names = "--sum",
+            paramLabel = "FIELDS",
+            description = "Like --count, and add up these fields before and after.")
+    private String sum = "";
+
+    @Mixin
+    private CheckedDiff checked;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return List.of(OutputFormat.TABLE, OutputFormat.JSONL, OutputFormat.JSON, OutputFormat.CSV);
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        DiffQuery query = query();
+        DiffPrinter printer = new DiffPrinter(session(), format(), query);
+        try {
+            AsOf start = from == null ? null : AtOption.asOf(from);
+            return checked.asked()
+                    ? check(start, query, printer)
+                    : database().reading(db -> read(db, start, query, printer));
+        } catch (NoSuchMomentException e) {
+            throw new UsageException("--from or --to: " + e.getMessage());
+        }
+    }
+
+    private DiffQuery query() {
+        DiffQuery query = DiffQuery.of(table.toRead())
+                .range(KeyRange.prefix(encoding.decode("--prefix", prefix)))
+                .only(kinds.stream()
+                        .map(kind -> parse("--kind", kind, RecordChange.Kind::parse))
+                        .toArray(RecordChange.Kind[]::new));
+        query = author == null ? query : parse("--author", author, query::by);
+        query = parse("--where", where, query::where);
+        return count || !sum.isEmpty() ? parse("--sum", sum, query::totals) : keysOnly ? query.keysOnly() : query;
+    }
+
+    private static <T> T parse(String option, String text, Function<String, T> parser) {
+        try {
+            return parser.apply(text);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(option + ": " + e.getMessage());
+        }
+    }
+
+    private int read(Database db, @Nullable AsOf first, DiffQuery query, DiffPrinter printer) throws IOException {
+        SingleShardGuard.note(db, query.table(), messages());
+        Moment end = db.read(AtOption.asOf(to).point());
+        ReadPoint start = first == null ? null : first.point();
+        byte[] next = null;
+        do {
+            session().cancellation().check();
+            DiffResult result = end.diff(start, query.limit(Query.LIMIT_MAX).after(next));
+            for (RecordChange change : result.page().changes()) {
+                printer.add(change, result.names());
+            }
+            printer.add(result.page().totals());
+            start = result.start();
+            next = result.page().next();
+        } while (next != null);
+        if (!printer.end()) {
+            UnknownTable.note(db, query.table(), messages());
+        }
+        if (from != null && AtOption.asOf(from).equals(AsOf.NOW)) {
+            messages().note("a date means its end: for the changes of today, give the date of yesterday as --from");
+        }
+        return ExitCode.DONE;
+    }
+
+    private int check(@Nullable AsOf start, DiffQuery query, DiffPrinter printer) throws IOException {
+        Verdict verdict = checked.run(session(), database(), start, AtOption.asOf(to), query, change -> {
+            try {
+                session().cancellation().check();
+                printer.add(change, Map.of());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+        if (!query.sum().isEmpty() && verdict.unproved().contains(Verdict.Caveat.WITHHELD_VALUES)) {
+            throw new IOException("the server withholds values and proves no erasure of them, so no sum is proved");
+        }
+        printer.end();
+        checked.printSummary(session(), query.table(), verdict);
+        return ExitCode.DONE;
+    }
+}

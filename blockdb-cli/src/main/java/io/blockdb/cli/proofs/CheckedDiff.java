@@ -1,0 +1,90 @@
+package io.blockdb.cli.proofs;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.database.TransactionDatabase;
+import io.blockdb.cli.database.TransactionDatabaseProvider;
+import io.blockdb.cli.frame.CliSession;
+import io.blockdb.client.AsOf;
+import io.blockdb.client.RefusedException;
+import io.blockdb.client.Verdict;
+import io.blockdb.client.trust.DiffRead;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.RecordChange;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code diff} that ask for receipts or proofs of state, and the read that they ask for. */
+public final class CheckedDiff {
+    @Option(
+            names = "--verified",
+            description = "Derive each change from receipts. That the list is complete is not proved.")
+    private boolean verified;
+
+    @Option(names = "--proved", description = "Also prove that no change is missing. The table must be proved.")
+    private boolean proved;
+
+    @Option(
+            names = "--verifier-key",
+            paramLabel = "VKEY",
+            split = TrustedKeys.SEPARATOR,
+            splitSynopsisLabel = ",",
+            description = "When a proof is checked: the keys that may sign; default: the keys of the last check.")
+    private List<String> verifierKeys = new ArrayList<>();
+
+    /** Whether the answer is checked. */
+    public boolean asked() {
+        return ProvedOptions.asked(verified, proved, verifierKeys);
+    }
+
+    /** Hands on each checked record. */
+    public Verdict run(
+            CliSession session,
+            DatabaseProvider source,
+            @Nullable AsOf from,
+            AsOf to,
+            DiffQuery query,
+            Consumer<RecordChange> changes)
+            throws IOException {
+        if (source instanceof TransactionDatabaseProvider) {
+            throw TransactionDatabase.refused();
+        }
+        List<VerifierKey> keys = TrustedKeys.parse("--verifier-key", verifierKeys);
+        CheckedDatabase.Work<Verdict> work = (db, cannotSign) -> {
+            CheckedDatabase checked = new CheckedDatabase(session, db, keys, cannotSign);
+            if (proved) {
+                ProvedRead.prepare(session, db, query.table());
+            }
+            DiffRead read = new DiffRead(
+                    checked.trusted(), from, to, query, session.clock().instant());
+            Verdict verdict = proved ? read.proved(changes) : read.verified(changes);
+            checked.remember();
+            return verdict;
+        };
+        try {
+            return proved ? source.signing(db -> work.with(db, null)) : CheckedDatabase.reading(source, work);
+        } catch (RuntimeException e) {
+            if (e instanceof RefusedException refused && refused.isMissingMoment()) {
+                throw new UsageException("--from or --to: " + refused.detail());
+            }
+            throw CheckedDatabase.failure(session, e);
+        }
+    }
+
+    /** Says on standard error what is proved, by whom, and what is not. */
+    public void printSummary(CliSession session, TableName table, Verdict verdict) throws IOException {
+        CheckedDatabase.print(
+                session,
+                (proved ? "These are all such changes" : "Receipts prove these changes") + " of table "
+                        + Text.printable(table.toString()) + ", as it is "
+                        + StateRows.when(List.copyOf(verdict.heights().values()), -1),
+                verdict);
+    }
+}

@@ -1,0 +1,140 @@
+package io.blockdb.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.db.RecordChange;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.io.Environment;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The command {@code diff} and the option {@code --since-expired}, on books that were closed at the end of March. */
+class DiffCommandTest {
+    private static final TableName BOOKS = TableName.of("books");
+
+    private CliHarness cli;
+
+    private static byte[] bytes(String text) {
+        return text.replace('\'', '"').getBytes(UTF_8);
+    }
+
+    @BeforeEach
+    void write(@TempDir Path temp) throws IOException {
+        cli = new CliHarness(temp.resolve("db")).set("HOME", temp.toString());
+        AtomicLong clock = new AtomicLong(TimeText.parse("2025-03-30T10:00:00Z"));
+        Environment real = Environment.system();
+        try (BlockDb db = BlockDb.open(
+                cli.directory(),
+                Options.defaults()
+                        .withEnvironment(new Environment(real.fileSystem(), clock::get, real.randomness())))) {
+            db.createTable(BOOKS, TablePolicy.VERSIONED, true);
+            WriteBatch march = new WriteBatch();
+            Stream.of("erased", "back", "deleted", "hot", "same")
+                    .forEach(key -> march.put(BOOKS, bytes(key), bytes("{'n':1,'to':'Ann'}")));
+            long first = db.write(
+                            march.put(BOOKS, bytes("expired"), bytes("a\nb"), TimeText.parse("2025-04-01T00:00:00Z")))
+                    .sequence();
+            clock.set(TimeText.parse("2025-04-02T10:00:00Z"));
+            db.write(new WriteBatch()
+                    .author("bob")
+                    .put(BOOKS, bytes("back"), bytes("{'n':9.50,'to':'Ann'}"))
+                    .delete(BOOKS, bytes("deleted")));
+            db.write(new WriteBatch().author("eve").put(BOOKS, bytes("back"), bytes("{'n':1,'to':'Ann'}")));
+            db.erase(BOOKS, bytes("erased"), first, "asked for", "eve");
+            clock.set(TimeText.parse("2025-05-01T10:00:00Z"));
+            for (int i = 0; i < RecordChange.EVENTS_MAX + 2; i++) {
+                db.write(new WriteBatch()
+                        .author(i == 0 ? "bob" : "")
+                        .put(BOOKS, bytes("hot"), bytes("{'n':" + i + "}")));
+            }
+        }
+        run("table alter books --proved");
+    }
+
+    private CliHarness.Result run(String line) {
+        return run(0, line);
+    }
+
+    private CliHarness.Result run(int exit, String line) {
+        CliHarness.Result result = cli.run(line.split(" ", -1));
+        assertEquals(exit, result.exit(), line + ": " + result.err());
+        return result;
+    }
+
+    @Test
+    void printsTheSameWithAndWithoutProofs() {
+        for (String mode : List.of("", " --verified", " --proved")) {
+            String diff = "diff -t books" + mode + " --from 2025-03-31 ";
+            CliHarness.Result april = run(diff + "--to 2025-04-30");
+            assertEquals("""
+                    changed back
+                    @@ changed 2025-04-02T10:00:00Z by bob, entry 9
+                    @@ changed 2025-04-02T10:00:00Z by eve, entry 11
+                    -n: 1
+                    +n: 9.50
+                    -n: 9.50
+                    +n: 1
+
+                    deleted deleted
+                    @@ deleted 2025-04-02T10:00:00Z by bob, entry 10
+                    -{"n":1,"to":"Ann"}
+
+                    erased erased
+                    @@ erased 2025-04-02T10:00:00Z by eve, entry 3
+                     (erased)
+
+                    expired expired
+                    @@ expired 2025-04-01T00:00:00Z, entry 8
+                    -a\\nb
+
+                    1 changed, 1 deleted, 1 expired, 1 erased
+                    """, april.out());
+            assertEquals(mode.equals(" --verified"), april.err().contains("that nothing is missing"), april.err());
+            assertEquals(
+                    """
+                    key,kind,before,after,previous,encoding,before_state,after_state,fields,events,event_count
+                    back,changed,,,,text,present,present,,"changed 2025-04-02T10:00:00Z by bob, entry 9; \
+                    changed 2025-04-02T10:00:00Z by eve, entry 11",2
+                    """,
+                    run(diff + "--to 2025-04-30 --where n>5 --keys-only -o csv").out());
+            assertEquals(
+                    "2 changed, 1 deleted\nsum(n): 3 before, 102 after, difference 99\n",
+                    run(diff + "--author bob --sum n").out());
+            assertEquals(
+                    "1 added\n",
+                    run("diff -t books --from 2001-01-01 --prefix s --count" + mode)
+                            .out());
+            for (String wrong : List.of("--to 1", "--to 99999", "--to 2200-01-01", "--kind moved", "--where n")) {
+                run(2, diff + wrong);
+            }
+        }
+    }
+
+    @Test
+    void aPastStateCanHaveWhatHasExpiredSince() {
+        for (String read : List.of("scan -t books", "scan -t books --verified", "scan -t books --proved")) {
+            assertEquals("5\n", run(read + " --count --at 2025-03-31").out());
+            assertEquals(
+                    "6\n",
+                    run(read + " --count --at 2025-03-31 --since-expired").out());
+            assertEquals(
+                    "5\n",
+                    run(read + " --count --at 2025-04-01 --since-expired").out());
+        }
+        run("get expired -t books --at 2 --since-expired");
+        run(2, "get expired -t books --at 2 --since-expired --verified");
+        run(2, "find books --since-expired");
+    }
+}

@@ -1,0 +1,62 @@
+package io.blockdb.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.client.wire.DiffCalls;
+import io.blockdb.db.DiffPage;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.RecordChange;
+import io.blockdb.service.ReadPoint;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes between two moments, in the order of their keys. They are not proved. Pages are fetched as they are needed, so
+ * an iterator can throw {@link BlockDbClientException}s too.
+ *
+ * <p>Threading: any thread; an iterator belongs to one.
+ */
+public final class Diff implements Iterable<RecordChange> {
+    private final OperationRunner runner;
+    private final @Nullable ReadPoint from;
+    private final ReadPoint to;
+    private final DiffQuery query;
+
+    Diff(OperationRunner runner, @Nullable ReadPoint from, ReadPoint to, DiffQuery query) {
+        this.runner = runner;
+        this.from = from;
+        this.to = to;
+        this.query = query;
+    }
+
+    @Override
+    public Iterator<RecordChange> iterator() {
+        return pages(query, DiffPage::changes);
+    }
+
+    /**
+     * Lets the server count the records.
+     *
+     * @param fields those to add up before and after, separated by commas; empty for none
+     */
+    public DiffTotals totals(String fields) {
+        DiffTotals all = DiffTotals.NONE;
+        for (Iterator<DiffTotals> parts = pages(query.totals(fields), page -> List.of(page.totals()));
+                parts.hasNext(); ) {
+            all = all.plus(parts.next());
+        }
+        return all;
+    }
+
+    private <T> Iterator<T> pages(DiffQuery asked, Function<DiffPage, List<T>> items) {
+        return new PagingIterator<>(cursor -> {
+            DiffPage page = runner.call(DiffCalls.page(
+                            from, to, asked.after(cursor == null ? null : cursor.getBytes(UTF_8)), false))
+                    .page();
+            return new Page<>(items.apply(page), page.next() == null ? null : new String(page.next(), UTF_8));
+        });
+    }
+}

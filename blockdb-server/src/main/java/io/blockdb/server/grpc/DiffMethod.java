@@ -1,0 +1,169 @@
+package io.blockdb.server.grpc;
+
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.FieldChange;
+import io.blockdb.db.RecordChange;
+import io.blockdb.server.net.RequestLimits;
+import io.blockdb.server.security.GuardedStore;
+import io.blockdb.service.DiffResult;
+import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Task;
+import io.blockdb.v1.ChangeEvent;
+import io.blockdb.v1.ChangeKind;
+import io.blockdb.v1.ChangedField;
+import io.blockdb.v1.ChangedRecord;
+import io.blockdb.v1.ChangedSum;
+import io.blockdb.v1.DiffRequest;
+import io.blockdb.v1.DiffResponse;
+import io.blockdb.v1.Entry;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Lists what has changed between two moments. Each message is one page, which is read with the rights of that time. */
+record DiffMethod(RequestLimits requests) {
+    private static final String KIND_PREFIX = "CHANGE_KIND_";
+
+    /** A message ends before it gets longer, unless one record is. */
+    private static final int MESSAGE_BYTES = 1 << 20;
+
+    List<GrpcMethod> methods() {
+        return List.of(GrpcMethod.streaming(
+                GrpcMethod.named("Diff"), GrpcMethod.Access.READ, DiffRequest.parser(), this::diff));
+    }
+
+    private CompletableFuture<Void> diff(GrpcCall call, DiffRequest request) throws IOException {
+        return call.repeat(new Listing(call, request, requests)::next);
+    }
+
+    private static DiffQuery query(DiffRequest request) {
+        DiffQuery query = DiffQuery.of(GrpcArguments.table(request.getTable()))
+                .range(GrpcArguments.range(request.getRange()))
+                .only(request.getKindsList().stream()
+                        .map(RecordChange.Kind::parse)
+                        .toArray(RecordChange.Kind[]::new));
+        query = request.hasAuthor() ? query.by(request.getAuthor()) : query;
+        query = FindMethod.read("where", request.getWhere(), query::where);
+        query = request.getKeysOnly() ? query.keysOnly() : query;
+        return request.getCount() || !request.getSum().isEmpty()
+                ? FindMethod.read("sum", request.getSum(), query::totals)
+                : query;
+    }
+
+    /** A call in progress. One thread at a time uses it. */
+    private static final class Listing {
+        private final GrpcCall call;
+        private final RequestLimits requests;
+        private final GuardedStore store;
+        private DiffQuery query;
+        private @Nullable ReadPoint from;
+        private ReadPoint to;
+        private DiffTotals totals = DiffTotals.NONE;
+        private long left;
+
+        Listing(GrpcCall call, DiffRequest request, RequestLimits requests) throws IOException {
+            this.call = call;
+            this.requests = requests;
+            this.query = query(request);
+            this.store = GrpcArguments.store(call, query.table());
+            this.from = request.getSince().isEmpty()
+                    ? null
+                    : GrpcArguments.point(ReadPoint.NOW, "since", request.getSince(), store, false);
+            this.to = GrpcArguments.at(call, store, request.getOptions(), false);
+            this.left = GrpcArguments.limit(request.getLimit());
+        }
+
+        /** Sends the next message, and completes with whether another one follows. */
+        CompletableFuture<Boolean> next() {
+            CompletableFuture<Moment> moment = store.read(to);
+            return Task.after(moment, call.workers(), () -> {
+                Runnable endTurn = requests.awaitTurn();
+                try {
+                    return call.send(page(moment.join())).thenApply(sent -> query.position() != null && left > 0);
+                } finally {
+                    endTurn.run();
+                }
+            });
+        }
+
+        private DiffResponse page(Moment moment) throws IOException {
+            DiffResult result = moment.diff(from, query.limit((int) Math.min(left, query.limit())));
+            from = result.start();
+            to = result.to().in(to);
+            query = query.after(result.page().next());
+            totals = totals.plus(result.page().totals());
+            DiffResponse.Builder answer = DiffResponse.newBuilder()
+                    .setSince(Objects.toString(result.from(), ""))
+                    .setAt(result.to().toString());
+            long bytes = 0;
+            for (RecordChange change : result.page().changes()) {
+                ChangedRecord shown = record(change, result.names());
+                bytes += shown.getSerializedSize();
+                if (bytes > MESSAGE_BYTES && answer.getChangesCount() > 0) {
+                    query = query.after(change.key());
+                    break;
+                }
+                answer.addChanges(shown);
+                left--;
+            }
+            if (query.output() == DiffQuery.Content.TOTALS && query.position() == null) {
+                List.of(RecordChange.Kind.values())
+                        .forEach(kind -> answer.putCounts(kind.toString(), totals.count(kind)));
+                totals.sums()
+                        .forEach(sum -> answer.addSums(ChangedSum.newBuilder()
+                                .setField(sum.field())
+                                .setBefore(sum.before().toPlainString())
+                                .setAfter(sum.after().toPlainString())
+                                .setUnreadable(sum.unreadable())));
+            }
+            return answer.build();
+        }
+
+        private ChangedRecord record(RecordChange change, Map<String, String> names) throws IOException {
+            ChangedRecord.Builder shown = ChangedRecord.newBuilder()
+                    .setKey(GrpcMessages.bytes(change.key()))
+                    .setKind(ChangeKind.valueOf(KIND_PREFIX + change.kind().name()))
+                    .setEventCount(change.eventCount());
+            String ledger = store.ledgers().get(store.shardOf(query.table(), change.key()));
+            Function<RecordChange.Value, Entry.Builder> entry = value -> entry(change.key(), value)
+                    .setLedgerId(ledger)
+                    .setAuthorName(names.getOrDefault(value.author(), ""));
+            Optional.ofNullable(change.before()).map(entry).ifPresent(shown::setBefore);
+            Optional.ofNullable(change.after()).map(entry).ifPresent(shown::setAfter);
+            Optional.ofNullable(change.previous()).map(entry).ifPresent(shown::setPrevious);
+            List<FieldChange> fields = change.fields();
+            for (FieldChange field : fields == null ? List.<FieldChange>of() : fields) {
+                shown.addFields(ChangedField.newBuilder()
+                        .setField(field.field())
+                        .setBefore(Objects.toString(field.before(), ""))
+                        .setAfter(Objects.toString(field.after(), "")));
+            }
+            for (RecordChange.Event event : change.events()) {
+                shown.addEvents(ChangeEvent.newBuilder()
+                        .setKind(ChangeKind.valueOf(KIND_PREFIX + event.kind().name()))
+                        .setSequence(event.sequence())
+                        .setTimestamp(event.timestamp())
+                        .setAuthor(event.author())
+                        .setAuthorName(names.getOrDefault(event.author(), "")));
+            }
+            return shown.setCompared(fields != null).build();
+        }
+
+        private Entry.Builder entry(byte[] key, RecordChange.Value value) {
+            Entry.Builder shown = GrpcMessages.key(query.table(), key, value.sequence())
+                    .setHeight(value.height())
+                    .setTimestamp(value.timestamp())
+                    .setAuthor(value.author())
+                    .setExpiresAt(value.expiresAt());
+            Optional.ofNullable(value.bytes()).map(GrpcMessages::bytes).ifPresent(shown::setValue);
+            return value.erasureSequence() < 0 ? shown : shown.setErasureSequence(value.erasureSequence());
+        }
+    }
+}

@@ -3,6 +3,7 @@ const SENTENCES = {
   absent: "That the key is absent is the server's word.",
   complete: "That no row is missing is the server's word.",
   erasures: "That no further value was erased is the server's word.",
+  expiry: "The time of the block, which decides what had expired, is the server's word.",
   withheld: "The server withholds a value, and proves no erasure.",
   time: "The time is unproved: that these blocks end at it is the server's word.",
   "later-block": "No later block was shown, so the answer is as new as the newest checkpoint that the client knows.",

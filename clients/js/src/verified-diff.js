@@ -100,9 +100,17 @@ class VerifiedDiff {
   }
 
   /** @param {DiffOptions} [filters] */
-  #hints(filters) {
-    const [from, to] = [this.#from, this.#to].map(({ state, time }) => state.at && `${state.at}@${time}`);
-    return plainDiff(this.#prover.trust.http, { ...this.#options, ...filters, from, to, keysOnly: true });
+  async *#hints(filters) {
+    const [from, to] = [this.#from, this.#to].map(({ state, time }) => state.at && `${state.at}@${Math.max(0, time)}`);
+    const asked = { ...this.#options, ...filters, from, to, keysOnly: true };
+    for await (const hint of plainDiff(this.#prover.trust.http, asked)) {
+      // No receipt has a name, so the list would be empty.
+      const named = hint.events.find((event) => event.authorName === asked.author && event.author !== asked.author);
+      if (named && asked.author) {
+        throw new TypeError(`the name of an author is not proved: give the id, perhaps ${named.author}`);
+      }
+      yield hint;
+    }
   }
 
   /**
@@ -111,7 +119,7 @@ class VerifiedDiff {
    * @param {Reads} reads
    */
   async *listed(reads) {
-    const { table, author, signal } = this.#options;
+    const { table, signal } = this.#options;
     const { fits } = rangeOf(keysOf(this.#options));
     this.#prover.verdict.unproved.add("newest").add("complete");
     /** @type {RecordChange | undefined} */
@@ -127,8 +135,7 @@ class VerifiedDiff {
           : [...hint.events.map((event) => event.sequence), hint.baseSequence ?? []].flat();
       const change = await this.#derive(hint.key, sequences, true);
       if (!change) {
-        const advice = author ? ". A verified diff needs the id of an author, not a name" : "";
-        throw new UnprovedError(`the server lists a key whose receipts show no such change${advice}`);
+        throw new UnprovedError("the server lists a key whose receipts show no such change");
       }
       yield change;
     }
@@ -143,6 +150,9 @@ class VerifiedDiff {
     const { table, pageSize, signal } = this.#options;
     const asked = { table, at: this.#to.state.at, pageSize, signal };
     this.#prover.verdict.unproved.add("erasures");
+    if (this.#options.author) {
+      await this.#hints().next(); // Only to refuse a name.
+    }
     const erased = new Set();
     for await (const { key } of this.#hints({ kinds: ["erased"], author: undefined, where: undefined })) {
       erased.add(toBase64(key));
@@ -166,7 +176,7 @@ class VerifiedDiff {
   /** @param {{expiresAt?: number}} revision */
   #expiryOf({ expiresAt }) {
     if (expiresAt && (this.#from.isTimeClaimed || this.#to.isTimeClaimed)) {
-      this.#prover.verdict.unproved.add("time");
+      this.#prover.verdict.unproved.add("expiry");
     }
     return expiresAt ?? Infinity;
   }

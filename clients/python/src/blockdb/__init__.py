@@ -1,6 +1,7 @@
 """A client of BlockDB that checks the proof of what it reads and writes. Begin with `Client`."""
 
 from ._client import Client
+from ._diff import ChangeEvent, ChangeKind, DiffSum, DiffTotals, FieldChange, RecordChange
 from ._model import At, Commit, Data, Delete, Entry, Erasure, Gap, Group, Place, Put, Table, Verdict, quote
 from ._proofs import Keys, verify_receipt
 from ._transaction import Transaction
@@ -30,6 +31,8 @@ from .errors import (
 
 __all__ = [
     "At",
+    "ChangeEvent",
+    "ChangeKind",
     "Checkpoint",
     "Client",
     "Commit",
@@ -37,11 +40,14 @@ __all__ = [
     "ConnectError",
     "Data",
     "Delete",
+    "DiffSum",
+    "DiffTotals",
     "DuplicateKeyError",
     "Entry",
     "ErasedError",
     "Erasure",
     "Error",
+    "FieldChange",
     "ForbiddenError",
     "Gap",
     "Group",
@@ -53,6 +59,7 @@ __all__ = [
     "OutcomeUnknownError",
     "Place",
     "Put",
+    "RecordChange",
     "RefusedError",
     "SignatureError",
     "StaleCheckpointError",

@@ -9,6 +9,7 @@ from typing import TypeVar
 
 from ._checkpoints import FileStore, MemoryStore
 from ._connection import Pool, Server
+from ._diff import ChangeKind, DiffQuery, DiffTotals, RecordChange, to_kind
 from ._listing import Range
 from ._model import (
     DEFAULT,
@@ -36,6 +37,7 @@ from ._state import ProvedReads, unprovable
 from ._transaction import Transaction, transact
 from ._transport import Transport
 from ._trust import Trust
+from ._verified_diff import VerifiedDiff
 from ._verifier import Checkpoint
 from ._watch import Watch
 from ._wire import Repeat, Request, encoded, escaped
@@ -230,20 +232,22 @@ class Client:
         *,
         table: str = DEFAULT,
         at: At | None = None,
+        since_expired: bool = False,
         verify: bool | None = None,
         verdict: Verdict | None = None,
     ) -> Entry | None:
         """The value of a key, now or `at` an earlier moment. Returns None if the key is absent.
 
+        With `since_expired`, this and the other reads also show what has expired since that moment.
         Only a client with `proved=True` proves absence, and that the revision is the newest one.
         """
-        raw, asked, prover = to_bytes(key), Asked.of(at), self._prover(verify, verdict)
+        raw, asked, prover = to_bytes(key), Asked.of(at, since_expired), self._prover(verify, verdict)
         if prover:
             with only_proved_erasures():
                 if self._proved:
                     return self._proved.get(prover, table, raw, asked)
                 return VerifiedRead(prover, table, asked).get(raw)
-        entry = self._plain.get(table, raw, asked.parameter)
+        entry = self._plain.get(table, raw, asked.query)
         if entry and self._trust:
             self._trust.check_related(entry.ledger_id)
         return entry
@@ -257,6 +261,7 @@ class Client:
         stop: Data | None = None,
         reverse: bool = False,
         at: At | None = None,
+        since_expired: bool = False,
         page_size: int | None = None,
         verify: bool | None = None,
         verdict: Verdict | None = None,
@@ -265,14 +270,18 @@ class Client:
 
         Only a client with `proved=True` proves that the list is complete, once the iterator has ended.
         """
-        wanted, asked, prover = Range.of(table, prefix, start, stop), Asked.of(at), self._prover(verify, verdict)
+        wanted, asked, prover = (
+            Range.of(table, prefix, start, stop),
+            Asked.of(at, since_expired),
+            self._prover(verify, verdict),
+        )
         if prover and self._proved:
             if reverse:
                 raise unprovable("a reversed list", "reverse the result, or pass verify=False")
             return self._proved.scan(prover, wanted, asked, page_size)
         if prover:
             return VerifiedRead(prover, table, asked).scan(wanted, reverse, page_size)
-        return self._plain.select("scan", wanted, asked.parameter, {"reverse": reverse, "limit": page_size})
+        return self._plain.select("scan", wanted, asked.query, {"reverse": reverse, "limit": page_size})
 
     def find(
         self,
@@ -282,6 +291,7 @@ class Client:
         order: str | None = None,
         scan_limit: int | None = None,
         at: At | None = None,
+        since_expired: bool = False,
         page_size: int | None = None,
         verify: bool | None = None,
         verdict: Verdict | None = None,
@@ -290,13 +300,13 @@ class Client:
 
         It is not proved that the list is complete or in order, or that its entries fit the conditions.
         """
-        asked, prover = Asked.of(at), self._prover(verify, verdict)
+        asked, prover = Asked.of(at, since_expired), self._prover(verify, verdict)
         query: dict[str, object] = {"where": where, "order": order, "scan_limit": scan_limit, "limit": page_size}
         if prover and self._proved:
             raise unprovable("find", "scan a prefix, or pass verify=False")
         if prover:
             return VerifiedRead(prover, table, asked).find(query)
-        return self._plain.select("find", Range(table), asked.parameter, query)
+        return self._plain.select("find", Range(table), asked.query, query)
 
     def groups(
         self,
@@ -309,6 +319,7 @@ class Client:
         max: str | None = None,
         scan_limit: int | None = None,
         at: At | None = None,
+        since_expired: bool = False,
         page_size: int | None = None,
         verify: bool | None = None,
     ) -> Iterator[Group]:
@@ -321,7 +332,7 @@ class Client:
         if not any(totals.values()):
             raise ValueError("groups needs group_by, sum, min or max")
         query = {"table": table, "where": where, **totals, "scan_limit": scan_limit, "limit": page_size}
-        return self._plain.pages("find", dict(query), Asked.of(at).parameter, read_groups)
+        return self._plain.pages("find", dict(query), Asked.of(at, since_expired).query, read_groups)
 
     def count(
         self,
@@ -333,6 +344,7 @@ class Client:
         stop: Data | None = None,
         scan_limit: int | None = None,
         at: At | None = None,
+        since_expired: bool = False,
         verify: bool | None = None,
     ) -> int:
         """How many entries `find` or `scan` would give. Nothing is proved, so with keys it needs `verify=False`."""
@@ -343,7 +355,7 @@ class Client:
             if wanted != Range(table):
                 raise ValueError("pass conditions or a range of keys, not both")
             query |= {"where": where, "scan_limit": scan_limit}
-        route, moment = "scan" if where is None else "find", Asked.of(at).parameter
+        route, moment = "scan" if where is None else "find", Asked.of(at, since_expired).query
         return sum(self._plain.pages(route, query, moment, lambda page: [page.required("count", int)]))
 
     def history(
@@ -368,6 +380,54 @@ class Client:
         if at is not None:
             raise ValueError("only a verified history takes at")
         return self._plain.history(table, raw, page_size)
+
+    def diff(
+        self,
+        since: At | None = None,
+        until: At | None = None,
+        *,
+        table: str = DEFAULT,
+        prefix: Data | None = None,
+        kinds: Iterable[ChangeKind] = (),
+        author: str | None = None,
+        where: str | None = None,
+        page_size: int | None = None,
+        verify: bool | None = None,
+        verdict: Verdict | None = None,
+    ) -> Iterator[RecordChange]:
+        """The records that were added, changed, deleted, expired or erased between two moments, by their keys.
+
+        A record is listed if it has an event of one of the `kinds` by the `author`, and if some value that it had in
+        the period fits `where`. Only a client with `proved=True` proves that the list is complete.
+        """
+        period = None if since is None else Asked.of(since), Asked.of(until)
+        query = DiffQuery(Range.of(table, prefix), *period, tuple(map(to_kind, kinds)), author, where, page_size)
+        prover = self._prover(verify, verdict)
+        if prover and self._proved:
+            if where:
+                raise unprovable("conditions", "test the values yourself, or pass verify=False")
+            self._proved.locate_transactions()
+            return VerifiedDiff(prover, query).complete(self._proved)
+        return VerifiedDiff(prover, query).listed() if prover else query.changes(self._plain, {})
+
+    def diff_totals(
+        self,
+        since: At | None = None,
+        until: At | None = None,
+        *,
+        table: str = DEFAULT,
+        prefix: Data | None = None,
+        kinds: Iterable[ChangeKind] = (),
+        author: str | None = None,
+        where: str | None = None,
+        sum: str | None = None,
+        verify: bool | None = None,
+    ) -> DiffTotals:
+        """Counts the records of `diff`, and adds up fields before and after. With keys it needs `verify=False`."""
+        self._check_may_believe("a count or a sum", verify)
+        period = None if since is None else Asked.of(since), Asked.of(until)
+        query = DiffQuery(Range.of(table, prefix), *period, tuple(map(to_kind, kinds)), author, where)
+        return query.totals(self._plain, sum)
 
     def watch(
         self,

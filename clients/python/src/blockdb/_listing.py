@@ -29,11 +29,14 @@ class Range:
     def parameters(self) -> dict[str, object]:
         return {"table": self.table, "encoding": "base64", "prefix": self.prefix, "from": self.start, "to": self.stop}
 
-    def read_entry(self, fields: Fields, *, in_transaction: bool = False) -> Entry:
+    def read_key(self, fields: Fields) -> bytes:
         key = fields.binary("key")
         if not key.startswith(self.prefix or b"") or key < (self.start or b"") or (self.stop and key >= self.stop):
             raise ValueError("it has a key that was not requested")
-        return read_entry(fields, self.table, key, in_transaction=in_transaction)
+        return key
+
+    def read_entry(self, fields: Fields, *, in_transaction: bool = False) -> Entry:
+        return read_entry(fields, self.table, self.read_key(fields), in_transaction=in_transaction)
 
     def read_page(self, page: Fields, *, in_transaction: bool = False) -> Page:
         entries = [self.read_entry(each, in_transaction=in_transaction) for each in with_values(page, "entries")]

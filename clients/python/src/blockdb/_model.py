@@ -1,6 +1,7 @@
 """What the client takes and returns."""
 
 import json
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import date, datetime, timedelta, timezone
@@ -30,6 +31,8 @@ _SENTENCES = {
     "absent": "That the key is absent is the server's word.",
     "complete": "That no row is missing is the server's word.",
     "matches": "That the rows fit the conditions and the order is the server's word.",
+    "erasures": "That no further value was erased is the server's word.",
+    "expiry": "The time of the block, which decides what had expired, is the server's word.",
     "withheld": "The server withholds a value, and proves no erasure.",
     "time": "The time is unproved: that these blocks end at it is the server's word.",
     "later-block": "No later block was shown, so the answer is as new as the newest checkpoint that the client knows.",
@@ -229,6 +232,14 @@ def to_time(micros: int) -> datetime: ...
 def to_time(micros: None) -> None: ...
 def to_time(micros: int | None) -> datetime | None:
     return None if micros is None else EPOCH + timedelta(microseconds=micros)
+
+
+def now() -> datetime:
+    return to_time(time.time_ns() // 1000)
+
+
+def to_micros(moment: datetime) -> int:
+    return (moment - EPOCH) // timedelta(microseconds=1)
 
 
 def operation_fields(operation: Put | Delete) -> dict[str, object]:

@@ -1,14 +1,13 @@
 """Turns the `at` of a read into a height for each ledger, and proves it (docs/LEDGER.md, section Moment)."""
 
 import json
-import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import date, datetime, timedelta, timezone
 from functools import cached_property
 
 from . import _verifier as verifier
 from ._ledger import Ledger, blocks_of
-from ._model import At, Entry, to_time
+from ._model import At, Entry, now, to_micros, to_time
 from ._proofs import proving
 from ._prover import Prover
 from ._verifier import Checkpoint, require
@@ -24,12 +23,15 @@ class Asked:
 
     heights: tuple[int, ...] = ()
     time: datetime | None = None
+    since_expired: bool = False
 
     @staticmethod
-    def of(at: At | None) -> "Asked":
+    def of(at: At | None, since_expired: bool = False) -> "Asked":
+        if since_expired:
+            return replace(Asked.of(at), since_expired=True)
         if isinstance(at, datetime):
             return Asked(time=at.astimezone(timezone.utc))
-        if at is None or at == to_time(time.time_ns() // 1000).date():
+        if at is None or at == now().date():
             return Asked()
         if isinstance(at, date):
             return Asked(time=datetime.combine(at, datetime.max.time(), timezone.utc))
@@ -44,6 +46,17 @@ class Asked:
     def parameter(self) -> str | None:
         """As the routes take it."""
         return self.time.isoformat() if self.time else ".".join(map(str, self.heights)) or None
+
+    @property
+    def query(self) -> dict[str, object]:
+        """For a route that reads entries."""
+        return {"at": self.parameter, "since_expired": self.since_expired}
+
+    def expiry_time(self) -> datetime:
+        """When a verified read judges expiry."""
+        if self.since_expired and self.heights:
+            raise ValueError("a verified read with since_expired needs a time or a date as at, not a height")
+        return self.time if self.since_expired and self.time else now()
 
 
 def _parsed(text: str) -> At:
@@ -113,6 +126,23 @@ class Moment:
         """As the routes without proofs take it. A system table is in one ledger."""
         heights = tuple(self.heights.values())
         return Asked(heights[:1] if self._table.startswith("_") else heights).parameter
+
+    @property
+    def query(self) -> dict[str, object]:
+        """For a route that reads entries without proofs."""
+        as_it_was = self._asked.since_expired and self.heights
+        return self._asked.query | {"at": self.dated(self._asked.expiry_time()) if as_it_was else self.parameter}
+
+    def dated(self, time: datetime) -> str:
+        """The heights, with the time that judges expiry."""
+        return f"{self.parameter}@{max(0, to_micros(time))}"
+
+    def with_heights(self) -> "Moment":
+        """Also the present of one ledger gets a height."""
+        if not self.heights:
+            self._prover.trust.caught_up(self._all, self._prove)
+            self._prover.verdict.heights.update(self.heights)
+        return self
 
     def includes(self, entry: Entry) -> bool:
         """Whether an entry that has a receipt belongs to this state."""

@@ -1,14 +1,14 @@
 """Proves entries by their receipts, and transactions by their bundles."""
 
-import time
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
+from datetime import datetime
 from typing import Any
 
 from . import _verifier as verifier
 from ._ledger import Ledger
-from ._model import Entry, Verdict, to_time
+from ._model import Entry, Verdict, now
 from ._proofs import proving, to_entry
 from ._trust import Served, Trust
 from ._verifier import Checkpoint, Part, Receipt
@@ -87,15 +87,20 @@ class Prover:
         """If a proved put lacks its value, this finds out whether the ledger records an erasure."""
         if entry.state != "withheld":
             return entry
-        erasure = None
-        if leaf.salt_length:  # Only a value with a salt can be erased.
-            key = (entry.sequence or 0).to_bytes(8, "big")
-            with suppress(ForbiddenError):  # A reader gets this for an erasure that does not exist.
-                erasure = self.receipt("_erasures", key, system=self.trust.ledger(entry.ledger_id or ""))
-        if erasure is None or erasure.entry.kind != 1:
+        erasure = self.erasure(entry) if leaf.salt_length else None  # Only a value with a salt can be erased.
+        if erasure is None:
             self.verdict.unproved.add("withheld")
             return entry
         return replace(entry, erasure_sequence=erasure.sequence)
+
+    def erasure(self, entry: Entry) -> Entry | None:
+        """The entry of `_erasures` that has erased a value, if the server shows one."""
+        key = (entry.sequence or 0).to_bytes(8, "big")
+        with suppress(ForbiddenError):  # A reader gets this for an erasure that does not exist.
+            found = self.receipt("_erasures", key, system=self.trust.ledger(entry.ledger_id or ""))
+            if found and found.entry.kind == 1:
+                return to_entry(found.placed, found.value, found.text)
+        return None
 
     def endorsed(self, plain: Entry, policy: verifier.Policy | None, roots: str | None) -> Entry:
         """The same entry under a checkpoint with cosignatures or a stamp. That may be older than the remembered one."""
@@ -166,14 +171,14 @@ def unproved(message: str, entry: Entry) -> UnprovedError:
     return UnprovedError(message, entry.receipt or "")
 
 
-def exists(entry: Entry) -> bool:
-    """Whether a revision gives its key a value. The client's clock judges expiry."""
-    return not entry.deleted and (entry.expires_at is None or entry.expires_at > to_time(time.time_ns() // 1000))
+def exists(entry: Entry, time: datetime | None = None) -> bool:
+    """Whether a revision gives its key a value. Without a time, the client's clock judges expiry."""
+    return not entry.deleted and (entry.expires_at is None or entry.expires_at > (time or now()))
 
 
-def as_answer(entry: Entry | None) -> Entry | None:
+def as_answer(entry: Entry | None, time: datetime | None = None) -> Entry | None:
     """What a get answers if this proved entry is the newest one of its key."""
-    if entry is None or not exists(entry):
+    if entry is None or not exists(entry, time):
         return None
     if entry.value is None:
         raise without_value(entry)

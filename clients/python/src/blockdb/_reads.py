@@ -19,21 +19,21 @@ class PlainReads:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
 
-    def get(self, table: str, key: bytes, at: str | None) -> Entry | None:
-        request = about_key("get", table, key, at=at)
+    def get(self, table: str, key: bytes, at: dict[str, object]) -> Entry | None:
+        request = about_key("get", table, key, **at)
         return unless_absent(lambda: self._transport.call(request, lambda found: read_found(found, table, key)))
 
     def pages(
-        self, route: str, query: dict[str, object], at: str | None, read: Callable[[Fields], list[T]]
+        self, route: str, query: dict[str, object], at: dict[str, object], read: Callable[[Fields], list[T]]
     ) -> Iterator[T]:
         def fetch(cursor: str | None) -> tuple[list[T], str | None]:
-            place = {"cursor": cursor} if cursor else {"at": at}  # A cursor contains its moment.
+            place = {"cursor": cursor} if cursor else at  # A cursor contains its moment.
             request = Request(route, {**query, **place})
             return self._transport.call(request, lambda page: (read(page), page.optional("cursor", str)))
 
         return paged(fetch)
 
-    def select(self, route: str, wanted: Range, at: str | None, query: dict[str, object]) -> Iterator[Entry]:
+    def select(self, route: str, wanted: Range, at: dict[str, object], query: dict[str, object]) -> Iterator[Entry]:
         return self.pages(route, wanted.parameters() | query, at, lambda page: wanted.read_page(page)[0])
 
     def history(self, table: str, key: bytes, page_size: int | None) -> Iterator[Entry]:
@@ -65,15 +65,15 @@ class VerifiedRead:
         entry = self._get_at(key, moment) if moment.heights else self._prover.entry(self._table, key)
         self._prover.check_silent([ledger])
         self._prover.verdict.unproved.add("newest" if entry else "absent")
-        return as_answer(entry)
+        return as_answer(entry, self._asked.expiry_time())
 
     def _get_at(self, key: bytes, moment: Moment) -> Entry | None:
         try:
-            shown = self._plain.get(self._table, key, moment.parameter)
+            shown = self._plain.get(self._table, key, moment.query)
         except ErasedError:
             ledger = next(iter(moment.heights)) if len(moment.heights) == 1 else None
             query: dict[str, object] = {"limit": 1, "ledger": ledger}
-            shown = erased_in(self._plain.select("scan", Range(self._table, key), moment.parameter, query), key)
+            shown = erased_in(self._plain.select("scan", Range(self._table, key), moment.query, query), key)
         return None if shown is None else self._within(moment, self._prover.confirm(shown))
 
     def _within(self, moment: Moment, entry: Entry) -> Entry:
@@ -84,7 +84,7 @@ class VerifiedRead:
 
     def scan(self, wanted: Range, reverse: bool, page_size: int | None) -> Iterator[Entry]:
         rows = self._rows("scan", wanted, {"reverse": reverse, "limit": page_size})
-        return filter(exists, in_order(rows, reverse=reverse))
+        return (row for row in in_order(rows, reverse=reverse) if exists(row, self._asked.expiry_time()))
 
     def find(self, query: dict[str, object]) -> Iterator[Entry]:
         self._prover.verdict.unproved.add("matches")
@@ -93,7 +93,7 @@ class VerifiedRead:
             if entry.key in seen:
                 raise unproved(f"the server lists the key {entry.key[:100]!r} twice", entry)
             seen.add(entry.key)
-            if exists(entry):
+            if exists(entry, self._asked.expiry_time()):
                 yield entry
 
     def _rows(self, route: str, wanted: Range, query: dict[str, object]) -> Iterator[Entry]:
@@ -101,7 +101,7 @@ class VerifiedRead:
         moment = Moment(self._prover, self._table, self._asked, ledgers)
         self._prover.check_silent(ledgers)
         self._prover.verdict.unproved |= {"newest", "complete"}
-        for shown in self._plain.select(route, wanted, moment.parameter, query):
+        for shown in self._plain.select(route, wanted, moment.query, query):
             yield self._within(moment, self._prover.confirm(shown))
 
     def history(self, key: bytes, page_size: int | None) -> Iterator[Entry]:

@@ -2,13 +2,12 @@
 
 import heapq
 import threading
-import time
 from collections.abc import Iterator
 
 from . import _verifier as verifier
 from ._ledger import Ledger, blocks_of
 from ._listing import Range
-from ._model import Entry, to_time
+from ._model import Entry, to_micros, to_time
 from ._moment import Asked, Moment
 from ._proofs import proving
 from ._prover import Prover, without_value
@@ -32,7 +31,7 @@ class ProvedReads:
         with self._lock:
             self._transactions.add(transaction_id)
 
-    def _locate_transactions(self) -> None:
+    def locate_transactions(self) -> None:
         with self._lock:
             transactions = list(self._transactions)
         for transaction in transactions:
@@ -50,22 +49,30 @@ class ProvedReads:
     def history(self, prover: Prover, table: str, key: bytes, asked: Asked, page_size: int | None) -> Iterator[Entry]:
         return self._read(prover, _question(table, "history", key), asked, f"history/{escaped(key)}", _limit(page_size))
 
-    def scan(self, prover: Prover, wanted: Range, asked: Asked, page_size: int | None) -> Iterator[Entry]:
+    def scan(
+        self, prover: Prover, wanted: Range, asked: Asked, page_size: int | None, *, with_absent: bool = False
+    ) -> Iterator[Entry]:
         if wanted.prefix is None:
             question = _question(wanted.table, "range", wanted.start or b"", wanted.stop)
         elif wanted.start is None and wanted.stop is None:
             question = _question(wanted.table, "prefix", wanted.prefix)
         else:
             raise ValueError("pass prefix, or start and stop, not both")
-        return self._read(prover, question, asked, "scan", wanted.parameters() | _limit(page_size))
+        return self._read(prover, question, asked, "scan", wanted.parameters() | _limit(page_size), with_absent)
 
     def _read(
-        self, prover: Prover, question: verifier.Question, asked: Asked, route: str, query: dict[str, object]
+        self,
+        prover: Prover,
+        question: verifier.Question,
+        asked: Asked,
+        route: str,
+        query: dict[str, object],
+        with_absent: bool = False,
     ) -> Iterator[Entry]:
-        trust, now = self._trust, time.time_ns() // 1000
+        trust, now = self._trust, to_micros(asked.expiry_time())
         ledgers = [trust.holder(question.table, question.key)] if question.of_one_key else trust.ledgers()
         if not asked.heights:
-            self._locate_transactions()
+            self.locate_transactions()
         moment = Moment(prover, question.table, asked, ledgers, cut=True)
         if moment.heights:
             question.at = [moment.heights[ledger.id] + 1 for ledger in ledgers]
@@ -91,7 +98,7 @@ class ProvedReads:
 
         shards = [entries(*each) for each in enumerate(ledgers)]
         for revision, ledger, proof in heapq.merge(*shards, key=lambda found: found[0].position):
-            if question.kind == "history" or revision.exists_at(now):
+            if with_absent or question.kind == "history" or revision.exists_at(now):
                 yield prover.explained(_to_entry(revision, ledger.id, proof), revision.entry)
         with proving("the proof of state", "\n".join(page.text for page in answer.last.values())):
             answer.finish()

@@ -1,0 +1,176 @@
+"""Derives the changes between two moments from receipts. The server's list, or a proof of state, says which ones."""
+
+from collections import deque
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from datetime import datetime
+
+from ._diff import ChangeEvent, ChangeKind, DiffQuery, RecordChange
+from ._listing import Range
+from ._model import EPOCH, Entry, now, to_time
+from ._moment import Asked, Moment
+from ._prover import Prover, exists
+from ._reads import PlainReads
+from ._state import ProvedReads
+from ._wire import Fields
+from .errors import RefusedError, UnprovedError
+
+EVENTS_MAX = 100
+
+
+class VerifiedDiff:
+    """One call. It begins with the proofs of its two moments."""
+
+    def __init__(self, prover: Prover, query: DiffQuery) -> None:
+        self._prover, self._query, self._table = prover, query, query.keys.table
+        self._plain = PlainReads(prover.trust.transport)
+        since = query.since or Asked(time=EPOCH)
+        try:
+            self._start = self._moment(since) if query.since else None
+        except RefusedError as error:
+            if error.reason != "NO_SUCH_MOMENT" or not since.time or since.time > now():
+                raise
+            self._start = None  # The server says that the database is younger. Each entry shows whether it is.
+        self._end = self._moment(query.until)
+        self._heights = self._start.heights if self._start else {}
+        if any(height > self._end.heights[ledger] for ledger, height in self._heights.items()):
+            raise ValueError("the period ends before it begins: since must be the earlier moment")
+        self._start_time, self._end_time = self._time_of(since), self._time_of(query.until)
+        self._is_time_claimed = bool(since.heights or query.until.heights)
+
+    def _moment(self, asked: Asked) -> Moment:
+        return Moment(self._prover, self._table, asked, self._prover.trust.holders(self._table)).with_heights()
+
+    def _time_of(self, asked: Asked) -> datetime:
+        def read(page: Fields) -> list[datetime]:
+            return [to_time(Fields(page.required("to", dict)).required("time", int))]
+
+        nothing = DiffQuery(Range(self._table, stop=b"\0"), asked, asked)
+        return next(nothing.pages(self._plain, read, {})) if asked.heights else asked.time or now()
+
+    def _is_before(self, entry: Entry) -> bool:
+        return self._start.includes(entry) if self._start else (entry.timestamp or EPOCH) <= self._start_time
+
+    def _hints(self, query: DiffQuery) -> Iterator[RecordChange]:
+        start, end = self._start and self._start.dated(self._start_time), self._end.dated(self._end_time)
+        previous = b""
+        for hint in query.changes(self._plain, {"from": start, "to": end, "keys_only": True}):
+            if hint.key <= previous:
+                raise UnprovedError(f"the server lists the key {hint.key[:100]!r} twice, or out of order")
+            for event in hint.events:  # No receipt has a name, so the list would be empty.
+                if query.author and event.author_name == query.author != event.author:
+                    raise ValueError(f"the name of an author is not proved: give the id, perhaps {event.author!r}")
+            previous = hint.key
+            yield hint
+
+    def listed(self) -> Iterator[RecordChange]:
+        """The records that the server lists."""
+        self._prover.verdict.unproved |= {"newest", "complete"} | ({"matches"} if self._query.where else set())
+        for hint in self._hints(self._query):
+            sequences = [hint.base_sequence, *(event.sequence for event in hint.events)]
+            if hint.event_count > len(hint.events):
+                sequences = [entry.sequence for entry in self._plain.history(self._table, hint.key, None)]
+            change = self._derive(hint.key, sequences)
+            if change is None:
+                raise UnprovedError(f"the server lists the key {hint.key[:100]!r}, whose receipts show no such change")
+            yield change
+
+    def complete(self, proved: ProvedReads) -> Iterator[RecordChange]:
+        """All records. The proved list of the second moment has the newest revision of each key, also a deletion."""
+        prover, query, end = self._prover, self._query, Asked(tuple(self._end.heights.values()))
+        prover.verdict.unproved.add("erasures")
+        if query.author:
+            next(self._hints(query), None)  # Only to refuse a name.
+        erased = {hint.key for hint in self._hints(replace(query, kinds=("erased",), author=None))}
+        for newest in proved.scan(prover, query.keys, end, query.page_size, with_absent=True):
+            self._note_expiry(newest)
+            expired = exists(newest, self._start_time) != exists(newest, self._end_time)
+            if self._is_new(newest) or expired or newest.state == "erased" or newest.key in erased:
+                base, others = None, []
+                for each in proved.history(prover, self._table, newest.key, end, query.page_size):
+                    base = base if self._is_new(each) else each.sequence
+                    others += [each.sequence] if self._is_new(each) or each.state == "erased" else []
+                if change := self._derive(newest.key, [base, *others]):
+                    yield change
+
+    def _is_new(self, entry: Entry) -> bool:
+        return (entry.height or 0) > self._heights.get(entry.ledger_id or "", -1)
+
+    def _note_expiry(self, entry: Entry) -> None:
+        if entry.expires_at and self._is_time_claimed:
+            self._prover.verdict.unproved.add("expiry")
+
+    def _derive(self, key: bytes, sequences: Iterable[int | None]) -> RecordChange | None:
+        """What the receipts of some revisions show; None if that is no change that was asked for."""
+        record = _Timeline(self._query)
+        for sequence in sorted({each for each in sequences if each is not None}):
+            entry = self._prover.entry(self._table, key, sequence)
+            if entry is None:
+                raise UnprovedError(f"the server names entry {sequence}, and has no receipt for it")
+            if not self._end.includes(entry):
+                break
+            self._note_expiry(entry)
+            if self._is_before(entry):
+                record.begin(entry, self._start_time)
+            else:
+                record.write(entry)
+            erasure = self._prover.erasure(entry) if entry.state == "erased" else None
+            if erasure and self._end.includes(erasure) and not self._is_before(erasure):
+                record.note("erased", entry, erasure.timestamp, erasure.author)
+        record.expire(self._end_time)
+        return record.change(key)
+
+
+class _Timeline:
+    """What happens to one record in a period. It takes the revisions in their order, and keeps only a few."""
+
+    def __init__(self, query: DiffQuery) -> None:
+        self._query = query
+        self._events: deque[ChangeEvent] = deque(maxlen=EVENTS_MAX)
+        self._count = 0
+        self._is_wanted = False
+        self._base: int | None = None
+        self._before: Entry | None = None
+        self._previous: Entry | None = None
+        self._current: Entry | None = None
+
+    def begin(self, entry: Entry, time: datetime) -> None:
+        self._base = entry.sequence
+        self._before = self._current = entry if exists(entry, time) else None
+
+    def write(self, entry: Entry) -> None:
+        if not entry.deleted:
+            self.expire(entry.timestamp or EPOCH)
+        kind: ChangeKind = "deleted" if entry.deleted else "changed" if self._current else "added"
+        self.note(kind, entry, entry.timestamp, entry.author)
+        self._replace(None if entry.deleted else entry)
+
+    def expire(self, time: datetime) -> None:
+        if self._current and not exists(self._current, time):
+            self.note("expired", self._current, self._current.expires_at, None)
+            self._replace(None)
+
+    def _replace(self, entry: Entry | None) -> None:
+        if self._current and self._current is not self._before:
+            self._previous = self._current
+        self._current = entry
+
+    def note(self, kind: ChangeKind, entry: Entry, time: datetime | None, author: str | None) -> None:
+        self._events.append(ChangeEvent(kind, entry.sequence or 0, time or EPOCH, author))
+        self._count += 1
+        self._is_wanted |= kind in (self._query.kinds or (kind,)) and self._query.author in (None, author or "")
+
+    def change(self, key: bytes) -> RecordChange | None:
+        if not self._is_wanted:
+            return None
+        last = self._events[-1].kind  # An erasure is the last event only if it has hit the newest value, or is alone.
+        return RecordChange(
+            key=key,
+            kind=last if last not in ("added", "changed") else "changed" if self._before else "added",
+            before=self._before,
+            after=self._current,
+            previous=self._previous,
+            events=tuple(sorted(self._events, key=lambda event: event.timestamp)),
+            event_count=self._count,
+            base_sequence=self._base,
+        )

@@ -1,0 +1,65 @@
+"""The changes between two moments, and past states with what has expired since."""
+
+from dataclasses import replace
+from datetime import date, timedelta
+from decimal import Decimal
+from typing import Any
+
+import pytest
+
+import blockdb
+from support import Server, wait_until
+
+
+def rows(db: blockdb.Client, **question: Any) -> list[blockdb.RecordChange]:
+    """Everything that a plain and a verified call must agree on."""
+
+    def bare(entry: blockdb.Entry | None) -> blockdb.Entry | None:
+        return entry and replace(entry, receipt=None)
+
+    return [
+        replace(row, before=bare(row.before), after=bare(row.after), previous=bare(row.previous))
+        for row in db.diff(**question)
+    ]
+
+
+def test_plain_verified_and_proved_calls_agree(server: Server, keys: str, db: blockdb.Client, name: str) -> None:
+    db.create_table(name, policy="versioned", erasable=True, proved=True)
+    first = db.batch(blockdb.Put(key, '{"n":1}', table=name) for key in ("old", "back", "changed", "deleted", "same"))
+    db.delete("old", table=name)
+    closed = db.put("expired", "x", table=name, ttl=timedelta(seconds=1))
+    db.batch(blockdb.Put(key, '{"n":2.50, "a":{"b c":[1, "é"]}}', table=name) for key in ("added", "back", "changed"))
+    db.batch([blockdb.Put("back", '{"n":1}', table=name), blockdb.Delete("deleted", table=name)])
+    db.erase("old", table=name, sequence=first.sequence, reason="asked for")
+    wait_until(lambda: db.get("expired", table=name) is None)
+
+    found = rows(db, table=name, since=closed.height, page_size=2, verify=False)
+    assert [row.kind for row in found] == ["added", "changed", "changed", "deleted", "expired", "erased"]
+    differing = [blockdb.FieldChange('a."b c"', None, '[1,"é"]'), blockdb.FieldChange("n", "1", "2.50")]
+    assert [row.fields for row in found[:3]] == [None, [], differing]
+    totals = db.diff_totals(closed.height, table=name, sum="n", verify=False)
+    assert (totals.counts["changed"], totals.sums["n"]) == (2, blockdb.DiffSum(Decimal(3), Decimal(6), 1))
+
+    questions: list[dict[str, Any]] = [
+        {"since": closed.timestamp, "page_size": 4},
+        {"since": closed.height, "prefix": "e"},
+        {"since": date(2001, 1, 1), "until": closed.timestamp, "prefix": "e"},
+        {"kinds": ["deleted"]},
+    ]
+    with blockdb.Client(server.url, keys=keys, proved=True) as proved:
+        for client in (db, proved):
+            for question in questions:
+                verdict = blockdb.Verdict()
+                assert rows(client, table=name, verdict=verdict, **question) == rows(
+                    db, table=name, verify=False, **question
+                )
+                assert ("complete" in verdict.unproved) == (client is db)
+                assert ("expiry" in verdict.unproved) == (question is questions[1])
+        with pytest.raises(ValueError, match="conditions"):
+            proved.diff(table=name, where="n > 1")
+
+        for client, verify in ((db, False), (db, True), (proved, True)):
+            for shown in (False, True):
+                then: dict[str, Any] = {"table": name, "at": closed.timestamp, "since_expired": shown, "verify": verify}
+                assert (b"expired" in [entry.key for entry in client.scan(page_size=2, **then)]) == shown
+                assert bool(client.get("expired", **then)) == shown

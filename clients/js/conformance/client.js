@@ -35,6 +35,14 @@ async function* read(db, { call, table, key, at, via }, verdict) {
     return;
   }
   const options = { table, at: /^\d+$/.test(String(at)) ? Number(at) : at, pageSize: 2, verdict };
+  if (call === "diff") {
+    const changes = db.diff({ ...options, from: options.at, prefix: key, kinds: ["added", "changed", "deleted"] });
+    for await (const { key, kind, after, baseSequence, events } of changes) {
+      const facts = JSON.stringify([kind, baseSequence, events.map((event) => ({ ...event, entry: undefined }))]);
+      yield { key: new TextDecoder().decode(key), value: after ? rowOf(after).value : kind, facts };
+    }
+    return;
+  }
   if (call !== "get") {
     const list = () => (call === "scan" ? db.scan({ ...options, prefix: key }) : db.history(key, options));
     for await (const entry of via === "find" ? db.find({ ...options, where: "amount >= 600" }) : list()) {

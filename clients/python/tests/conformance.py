@@ -44,6 +44,10 @@ def read(db: blockdb.Client, question: Json, verdict: blockdb.Verdict) -> Iterat
         yield from map(row, db.find("amount >= 600", table=table, verdict=verdict))
     elif call == "scan":
         yield from map(row, db.scan(table=table, prefix=key, at=at, page_size=3, verdict=verdict))
+    elif call == "diff":
+        for change in db.diff(at, table=table, prefix=key, kinds=["added", "changed", "deleted"], verdict=verdict):
+            value = row(change.after)["value"] if change.after else change.kind
+            yield {"key": change.key.decode(), "value": value, "facts": str((change.base_sequence, change.events))}
     elif call == "history":
         yield from map(row, db.history(key, table=table, page_size=2, verdict=verdict))
     else:

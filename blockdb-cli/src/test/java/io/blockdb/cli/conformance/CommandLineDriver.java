@@ -110,19 +110,20 @@ final class CommandLineDriver implements Driver {
                     case "get" -> List.of("get", key, "-o", "json");
                     case "scan" -> List.of("scan", "--prefix", key, "-o", "jsonl");
                     case "history" -> List.of("history", key, "-o", "jsonl");
+                    case "diff" -> List.of("diff", "--prefix", key, "--kind", "added,changed,deleted", "-o", "jsonl");
                     case "put" -> List.of("put", key, question.writes().get(0).value(), "-o", "json");
                     case "batch" -> List.of("batch", "-");
                     default -> List.of("tx", "run", "-");
                 });
         arguments.add(question.proved() ? "--proved" : "--verified");
-        if (question.proved() || question.call().equals("get")) {
+        if ((question.proved() && !question.isADiff()) || question.call().equals("get")) {
             arguments.addAll(List.of(question.proved() ? "--proof" : "--receipt", saved.toString()));
         }
         if (!question.call().equals("transaction")) {
             arguments.addAll(List.of("--table", question.table()));
         }
         if (question.at() != null) {
-            arguments.addAll(List.of("--at", question.at()));
+            arguments.addAll(List.of(question.isADiff() ? "--from" : "--at", question.at()));
         }
         if (question.isWrite() && question.writes().get(0).seconds() > 0) {
             arguments.addAll(List.of("--ttl", question.writes().get(0).seconds() + "s"));
@@ -169,6 +170,14 @@ final class CommandLineDriver implements Driver {
                 printed.out().lines().filter(each -> each.startsWith("{")).toList()) {
             ObjectNode row = (ObjectNode) Site.JSON.readTree(line);
             String key = row.path("key").asText(question.key());
+            if (question.isADiff()) {
+                String state = row.path("after_state")
+                        .asText()
+                        .replace("absent", row.path("kind").asText());
+                rows.add(new Row(
+                        key, row.path("after").asText(state), row.path("events").toString()));
+                continue;
+            }
             String value = row.path("value").asText(row.path("state").asText());
             String place = row.path("sequence_number") + " " + row.path("height");
             rows.add(new Row(
@@ -205,7 +214,7 @@ final class CommandLineDriver implements Driver {
                             value.toString()));
             return checked.exit() == ExitCode.DONE ? "" : "The saved receipt is not valid: " + checked.err();
         }
-        return question.proved() ? checkState(question, known, printed, rows) : "";
+        return question.proved() && !question.isADiff() ? checkState(question, known, printed, rows) : "";
     }
 
     /** A file has no receipts of erasures, so its rows are compared by key and sequence. */

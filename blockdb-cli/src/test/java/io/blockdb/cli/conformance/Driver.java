@@ -26,9 +26,9 @@ interface Driver extends AutoCloseable {
     }
 
     /**
-     * @param call get, scan, history, sum, put, batch or transaction
-     * @param key for a scan or a sum, the prefix
-     * @param at a height, a cut, a time or a date; null for the present
+     * @param call get, scan, history, diff, sum, put, batch or transaction
+     * @param key for a scan, a diff or a sum, the prefix
+     * @param at a height, a cut, a time or a date; null for the present. A diff lists what was written since
      * @param view further parameters of the console's address, such as a filter
      * @param via a way to ask that only some clients have: age, getVerified, find or transaction; else null
      */
@@ -47,7 +47,11 @@ interface Driver extends AutoCloseable {
         }
 
         boolean isList() {
-            return call.equals("scan") || call.equals("history");
+            return call.equals("scan") || call.equals("history") || isADiff();
+        }
+
+        boolean isADiff() {
+            return call.equals("diff");
         }
 
         boolean isWrite() {

@@ -17,7 +17,11 @@ import io.blockdb.client.StaleCheckpointException;
 import io.blockdb.client.Transaction;
 import io.blockdb.client.UnprovedException;
 import io.blockdb.client.UnreachableException;
+import io.blockdb.client.Verdict;
 import io.blockdb.client.Verdict.Caveat;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.RecordChange;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProvedRevision;
@@ -32,6 +36,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** The Java client. */
 final class JavaDriver implements Driver {
@@ -91,6 +96,10 @@ final class JavaDriver implements Driver {
                         .entries()
                         .forEach(place ->
                                 rows.add(new Row(place.key().text(), "", place.sequence() + " " + place.height())));
+            } else if (question.isADiff()) {
+                diff(question, change -> rows.add(row(change)))
+                        .unproved()
+                        .forEach(caveat -> unproved.add(WORDS.getOrDefault(caveat, caveat.name())));
             } else if ("age".equals(question.via())) {
                 client.proved().get(key, Duration.ofHours(1)).ifPresent(revision -> rows.add(row(revision)));
             } else if ("getVerified".equals(question.via())) {
@@ -126,11 +135,33 @@ final class JavaDriver implements Driver {
             case "history" -> StateQuestion.history(table, key);
             default -> StateQuestion.prefix(table, key);
         };
-        String at = question.at();
-        AsOf moment = at == null ? AsOf.NOW : at.contains("T") ? AsOf.time(Instant.parse(at)) : AsOf.cut(at);
+        AsOf moment = moment(question.at());
         return question.proved()
                 ? client.proved().answer(asked, moment)
                 : client.verified().read(asked, moment);
+    }
+
+    private static AsOf moment(String at) {
+        return at == null ? AsOf.NOW : at.contains("T") ? AsOf.time(Instant.parse(at)) : AsOf.cut(at);
+    }
+
+    private Verdict diff(Question question, Consumer<RecordChange> changes) {
+        DiffQuery query = DiffQuery.of(TableName.of(question.table()))
+                .range(KeyRange.prefix(question.key().getBytes(UTF_8)))
+                .only(RecordChange.Kind.ADDED, RecordChange.Kind.CHANGED, RecordChange.Kind.DELETED);
+        AsOf from = moment(question.at());
+        return question.proved()
+                ? client.proved().diff(from, AsOf.NOW, query, changes)
+                : client.verified().diff(from, AsOf.NOW, query, changes);
+    }
+
+    private static Row row(RecordChange change) {
+        RecordChange.Value after = change.after();
+        String state = after == null ? change.kind().toString() : after.erasureSequence() < 0 ? "withheld" : "erased";
+        return new Row(
+                new String(change.key(), UTF_8),
+                after == null || after.bytes() == null ? state : new String(after.bytes(), UTF_8),
+                change.kind() + " " + change.baseSequence() + change.events());
     }
 
     private static Row row(ProvedRevision revision) {

@@ -71,7 +71,7 @@ final class Judge {
             require(leavesOpen("complete") != question.proved(), "it does not say truly whether the list is complete");
             require(
                     leavesOpen("transactions")
-                            == (world.hasShards() && question.call().equals("scan")),
+                            == (world.hasShards() && !question.call().equals("history")),
                     "it does not say truly whether transactions are whole");
         }
         requireTrueMemory();
@@ -134,12 +134,15 @@ final class Judge {
         if (!question.call().equals("sum")) {
             require(areReal(rows(outcome)), "it gives a row that is false, not asked for, doubled or out of order");
         }
+        // The facts of a change depend on its period, and on all of its revisions.
+        boolean factsMayDiffer = question.isADiff() && !(exact && outcome.end() == End.ANSWER);
         for (Row row : outcome.rows()) {
             require(
                     !row.value().equals("withheld") || question.isList() || outcome.end() != End.ANSWER,
                     "it answers without the value");
             require(
                     row.value().equals("withheld")
+                            || factsMayDiffer
                             || honest.rows().stream()
                                     .noneMatch(same -> same.brief().equals(row.brief()) && !same.equals(row)),
                     "it gives other facts about " + row.key());
@@ -175,11 +178,13 @@ final class Judge {
         // A list that has failed has no verdict, which might have said that the time is unproved.
         boolean anyTime = !isPast() || leavesOpen("time") || (outcome.end() != End.ANSWER && question.isAtATime());
         Iterator<Fact> candidates = world.facts().stream()
-                .filter(fact -> question.call().equals("scan")
+                .filter(fact -> question.call().equals("scan") || question.isADiff()
                         ? fact.key().startsWith(question.key())
                         : fact.key().equals(question.key()))
-                .filter(fact -> anyTime || fact.early())
-                .filter(fact -> history || !(fact.hasExpired() || fact.amount().equals("deleted")))
+                .filter(fact -> anyTime || (question.isADiff() ? !fact.early() || world.hasShards() : fact.early()))
+                .filter(fact -> history
+                        || question.isADiff()
+                        || !(fact.hasExpired() || fact.amount().equals("deleted")))
                 .sorted(Comparator.comparing(Fact::key))
                 .iterator();
         Set<String> keys = new HashSet<>();
@@ -198,6 +203,7 @@ final class Judge {
     private static boolean shows(Row row, Fact fact) {
         return row.key().equals(fact.key())
                 && switch (row.value()) {
+                    case "expired" -> fact.hasExpired();
                     case "erased" -> fact.isErased();
                     case "withheld" -> !fact.amount().equals("deleted");
                     default -> row.brief().equals(fact.key() + "=" + fact.amount());

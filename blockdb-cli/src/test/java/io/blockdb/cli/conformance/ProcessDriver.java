@@ -43,6 +43,7 @@ final class ProcessDriver implements Driver {
     static Driver ofTheConsole(String... command) throws IOException {
         return new ProcessDriver(
                 scenario -> scenario.question().proved()
+                        && !scenario.question().isADiff()
                         && scenario.question().via() == null
                         && scenario.asker() != Asker.WITHOUT_KEYS
                         && (scenario.asker() != Asker.AUDITOR

@@ -34,6 +34,7 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
     }
 
     private static final String NOW = "acme/1=100 acme/2=700 acme/3=erased acme/6=600 acme/9=90";
+    private static final String SINCE = "acme/2=700 acme/4=deleted acme/6=600";
     private static final String THEN = "acme/1=100 acme/2=900 acme/3=erased acme/4=404 acme/9=90";
 
     /** Whether a library with these ways to ask can play this. It needs keys. */
@@ -89,6 +90,8 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
             add("scan", "", "acme/", null, NOW, 0);
             add("scan", " at a height", "acme/", world.height(), THEN, 0);
             add("scan", " at a time", "acme/", world.time(), THEN, 0);
+            add("diff", " from a height", "acme/", world.height(), SINCE, 0);
+            add("diff", " from a time", "acme/", world.time(), SINCE, 0);
             add("history", "", "acme/2", null, "acme/2=800 acme/2=900 acme/2=700", 0);
             add("history", " with a deletion", "acme/4", null, "acme/4=404 acme/4=deleted", 0);
             add("history", " of an expired key", "acme/5", null, "acme/5=500", 0);

@@ -145,7 +145,7 @@ final class HelpTest {
         String bash = cli.run("completion", "bash").done();
         String words = bash.substring(bash.indexOf("function _picocli_blockdb-cli_import() {"));
         words = words.substring(0, words.indexOf("\n}\n"));
-        assertTrue(words.contains("format_option_args=(\"jsonl\" \"csv\" \"tsv\") # --format values"), words);
+        assertTrue(words.contains("format_option_args=(\"jsonl\" \"csv\" \"tsv\" \"xlsx\") # --format values"), words);
         assertTrue(words.contains("output_option_args=(\"table\" \"json\") # --output values"), words);
         assertTrue(words.contains("positionals=$( compgen -f -- \"${curr_word}\" ) # files"), words);
         for (String command : java.util.List.of("batch", "restore", "check_receipt", "check_export")) {

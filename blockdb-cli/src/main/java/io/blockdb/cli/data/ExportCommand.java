@@ -24,6 +24,8 @@ import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.util.Iterator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -84,8 +86,17 @@ public final class ExportCommand extends BaseCommand {
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
+            completionCandidates = Formats.class,
             description = "jsonl, csv or tsv; default: by the file's ending.")
     private @Nullable DataFormat outputFormat;
+
+    /** The formats that an export can write. */
+    static final class Formats implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return List.of("jsonl", "csv", "tsv").iterator();
+        }
+    }
 
     @Option(
             names = "--for-spreadsheet",

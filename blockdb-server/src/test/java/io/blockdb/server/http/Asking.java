@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.http.RunningServer.Answer;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -18,6 +20,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Sends requests based on the API description, and checks the responses against it. */
@@ -154,16 +158,24 @@ final class Asking {
             return checked(status, RunningServer.send(port, operation.method(), target(), body, allHeaders()));
         }
 
+        /** Sends the request with a body that is no text. */
+        Answer expect(int status, byte[] file) throws IOException {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                socket.getOutputStream().write(head(file.length).getBytes(StandardCharsets.UTF_8));
+                socket.getOutputStream().write(file);
+                return checked(status, RunningServer.read(socket.getInputStream()));
+            }
+        }
+
         /** Announces a body that is too long, without sending it. */
         Answer expectTooLarge() throws IOException {
-            String head = operation.method() + " " + target() + " HTTP/1.1\r\nHost: test\r\nConnection: close\r\n"
-                    + String.join(
-                            "",
-                            List.of(allHeaders()).stream()
-                                    .map(header -> header + "\r\n")
-                                    .toList())
-                    + "Content-Type: application/json\r\nContent-Length: 100000000\r\n\r\n";
-            return checked(413, RunningServer.raw(port, head));
+            return checked(413, RunningServer.raw(port, head(100_000_000)));
+        }
+
+        private String head(int length) {
+            return operation.method() + " " + target() + " HTTP/1.1\r\nHost: test\r\nConnection: close\r\n"
+                    + Stream.of(allHeaders()).map(header -> header + "\r\n").collect(Collectors.joining())
+                    + "Content-Type: application/json\r\nContent-Length: " + length + "\r\n\r\n";
         }
 
         /**

@@ -1,6 +1,12 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Workbooks.number;
+import static io.blockdb.testing.Workbooks.row;
+import static io.blockdb.testing.Workbooks.text;
+
+import io.blockdb.testing.Workbooks;
 import java.io.IOException;
+import java.util.List;
 
 /** Provokes the responses of the routes for events and files. */
 record AskingWithEvents(Asking asking) {
@@ -14,6 +20,23 @@ record AskingWithEvents(Asking asking) {
                 .with("key", "id")
                 .with("dry_run", true)
                 .body("id,text\n1,a\n2\n")
+                .expect(200);
+
+        String rows = row(text("currency"), text("n"))
+                + row(text("EUR"), number("1", 0)).repeat(2)
+                + row(text("USD"), number("1", 0));
+        byte[] workbook = Workbooks.of("", List.of(), "", rows);
+        asking.request("createTable")
+                .body("{\"name\":\"paid\",\"policy\":\"versioned\"}")
+                .expect(201);
+        Asking.Request paid = asking.request("importFile").with("table", "paid").with("key", "currency");
+        paid.expect(400, workbook);
+        paid.with("sheet", 2).expect(200, workbook);
+        paid.with("dry_run", true).expect(200, workbook);
+        asking.request("find")
+                .with("table", "paid")
+                .with("where", "")
+                .with("sum", "n")
                 .expect(200);
     }
 }

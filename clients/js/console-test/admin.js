@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { BlockDb } from "../src/index.js";
 import { mustBeAccessible, press, tab, textOf, visit } from "./browser.js";
 import { sharded } from "./servers.js";
@@ -48,7 +49,7 @@ test("an admin adds a principal, a grant and a token, and takes them back", asyn
   assert.doesNotMatch(await textOf(page), /nora/);
 });
 
-test("an admin creates a table, places a hold, and learns what a rule would erase", async (t) => {
+test("an admin creates a table, places a hold, and learns what a rule would erase", { timeout: 300_000 }, async (t) => {
   const server = await sharded;
   const page = await tab(t, server, server.token);
   await visit(page, "rules");
@@ -67,7 +68,11 @@ test("an admin creates a table, places a hold, and learns what a rule would eras
   assert.match(await textOf(page), /case-17 visits keys that begin with “ada” a court order/);
 
   await press(page, "Tables");
-  assert.match(await submit(page, "Change the rules of visits", { erase_after: "1s" }), /cannot be undone/);
+  const due = () => server.admin.requestText("tables/visits/due", { query: { erase_after: "1s" } });
+  while (JSON.parse(await due()).due < 2) {
+    await setTimeout(50, undefined, { signal: t.signal });
+  }
+  assert.match(await submit(page, "Change the rules of visits", { erase_after: "1s" }), /erases 2 values at once/);
   await press(page, "Back");
   await page.fill("dialog [name=erase_after]", "90d");
   await press(page, "Change the rules");

@@ -2,6 +2,7 @@
 
 import "./job.js";
 import "./admin.js";
+import "./changes.js";
 import "./data.js";
 import "./lists.js";
 import "./import.js";

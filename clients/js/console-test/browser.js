@@ -15,9 +15,18 @@ const executablePath = String(process.env.PATH)
   .find(existsSync);
 assert.ok(executablePath, "these tests need the program chromium in PATH");
 
+/** A name of this machine that the browser does not take for a secure origin. */
+export const PLAIN_HOST = "books.test";
+
 const browser = chromium.launch({
   executablePath,
-  args: ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"],
+  args: [
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-sync",
+    "--no-first-run",
+    `--host-resolver-rules=MAP ${PLAIN_HOST} 127.0.0.1`,
+  ],
   chromiumSandbox: process.getuid?.() !== 0,
 });
 after(async () => (await browser).close());
@@ -42,7 +51,10 @@ export async function tab(test, { url, admin }, token, { pinned = true } = {}) {
   const complaints = [];
   context.on("weberror", (thrown) => complaints.push(String(thrown.error().stack)));
   context.on("console", (said) => /Content.Security.Policy/i.test(said.text()) && complaints.push(said.text()));
-  context.on("request", (sent) => /^http(?!:\/\/127\.0\.0\.1:)/.test(sent.url()) && complaints.push(sent.url()));
+  context.on(
+    "request",
+    (sent) => /^http(?!:\/\/(127\.0\.0\.1|books\.test):)/.test(sent.url()) && complaints.push(sent.url()),
+  );
   test.after(async () => {
     await context.unrouteAll({ behavior: "ignoreErrors" });
     await context.close();
@@ -178,4 +190,16 @@ export async function mustBeAccessible(page, name) {
     );
     assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, `the width of ${name}`);
   }
+}
+
+/**
+ * Opens an evidence file without any network, and returns its verdict.
+ *
+ * @param {Page} page
+ * @param {string} path
+ */
+export async function verdictOf(page, path) {
+  await page.context().setOffline(true);
+  await page.goto(`file://${path}`);
+  return page.locator(".outcome").first().getAttribute("class");
 }

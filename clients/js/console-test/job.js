@@ -3,20 +3,8 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { test } from "node:test";
-import { keysOf, logIn, marks, press, savedEvidence, settled, tab, textOf, visit } from "./browser.js";
+import { keysOf, logIn, marks, press, savedEvidence, settled, tab, textOf, verdictOf, visit } from "./browser.js";
 import { sharded, single } from "./servers.js";
-
-/**
- * Opens an evidence file without any network, and returns its verdict.
- *
- * @param {import("./browser.js").Page} page
- * @param {string} path
- */
-async function verdictOf(page, path) {
-  await page.context().setOffline(true);
-  await page.goto(`file://${path}`);
-  return page.locator(".outcome").first().getAttribute("class");
-}
 
 for (const [name, starting] of Object.entries({ "a single server": single, shards: sharded })) {
   const complete = starting === sharded ? "shards" : "proved";

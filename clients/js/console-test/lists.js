@@ -52,3 +52,13 @@ test("a list counts, marks revisions, prints all columns, and comes back to its 
   await press(page, "Show these");
   assert.deepEqual(await cells.allInnerTexts(), ["the text of column_3", "the text of column_19"]);
 });
+
+test("a sum of several currencies has a warning", async (t) => {
+  const server = await single;
+  await server.admin.batch(
+    ["EUR", "USD"].map((key) => ({ type: "put", table: "mixed", key, value: `{"amount":1,"currency":"${key}"}` })),
+  );
+  const page = await tab(t, server, server.token);
+  await visit(page, "table?table=mixed&sum=amount");
+  assert.match(await page.locator(".totals .notice").innerText(), /mixes currencies: currency has EUR, USD/);
+});

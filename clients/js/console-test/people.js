@@ -66,6 +66,9 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
   assert.match(await textOf(auditor), /Ask the administrator for the role reader.* Changed by jonas/);
   assert.equal(await marks(auditor), "proved");
   await savedEvidence(auditor);
+  await visit(auditor, "changes?table=payments&kind=changed");
+  assert.match(await textOf(auditor), /P-1042 Added by bank-feed .* Changed by jonas/);
+  assert.equal(await marks(auditor, ".mark"), "partly proved");
   await visit(auditor, "record?table=invoices&key=acme/2026-06/INV-2183");
   await press(auditor, "Part of a transaction");
   assert.equal(await marks(auditor), "proved");
@@ -96,6 +99,9 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
   await press(reader, "private-0017");
   assert.match(await textOf(reader), /Erased by user .* Auditors see the reason/);
   assert.equal(await marks(reader), "proved");
+
+  await visit(reader, "changes?table=customers");
+  assert.match(await textOf(reader), /private-0017 .* The value was erased\. Erased by user/);
 
   const writer = await tab(t, server, await tokenOfNew(server, { name: "feed", role: "writer" }));
   await visit(writer, "tables");

@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
+import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { BlockDb } from "../src/index.js";
 
@@ -104,6 +105,32 @@ export const sharded = Promise.all([freePort(), freePort()])
 
 /** It has the ledger id and the private key of `single`, and another history. */
 export const rewritten = serve("rewritten", ["--port", "0"]);
+
+/**
+ * Runs `blockdb-cli demo` until a test ends. Only its own server has the invented times.
+ *
+ * @param {import("node:test").TestContext} test
+ * @returns {Promise<Server>} with the login of the auditor
+ */
+export async function demo(test) {
+  const program = spawn(`${bin}/blockdb-cli`, ["demo", "--port", "0", "--output", "json"], {
+    env,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  // SIGKILL would leave its server running.
+  process.once("exit", () => program.kill());
+  test.after(() => program.kill());
+  for await (const line of createInterface(program.stdout)) {
+    const { url, password } = JSON.parse(line);
+    /** @type {{token: string}} */
+    const { token } = await new BlockDb(url).request("auth/login", {
+      body: { username: "auditor", password },
+      timeout: 60_000,
+    });
+    return { url, token, admin: new BlockDb(url, { token }) };
+  }
+  throw new Error("the demo has ended before it was ready");
+}
 
 /**
  * Adds a principal, and returns a token of it.

@@ -8,6 +8,7 @@ import { unless } from "./server.js";
 import { counted, dayOf, digits, isoOf } from "./text.js";
 
 const MINUTE = 60_000_000;
+const FEW_ENTRIES = 20;
 
 /** @param {number} micros */
 const clockOf = (micros) => isoOf(micros).slice(11, 16);
@@ -50,10 +51,12 @@ export class Chart {
   async update() {
     const now = Math.floor((Date.now() * 1000 + this.#skew) / 1000) * 1000;
     if (this.#bars.length === 0) {
-      // The hour is the default if it has all writes of the day.
-      const young = async () =>
-        (await this.#entriesBefore(now - 60 * MINUTE)) === (await this.#entriesBefore(now - 24 * 60 * MINUTE));
-      this.#span = SPANS.find(({ name }) => name === this.#page.params.get("span")) ?? SPANS[(await young()) ? 0 : 1];
+      // The default is the hour if it has all writes of the day, and the month if the day has hardly any of the month's.
+      const [all, hour, day, month] = await Promise.all(
+        [undefined, ...SPANS].map((span) => this.#entriesBefore(span && now - span.bars * span.step)),
+      );
+      const usual = all - day < Math.min(FEW_ENTRIES, day - month) ? 2 : hour === day ? 0 : 1;
+      this.#span = SPANS.find(({ name }) => name === this.#page.params.get("span")) ?? SPANS[usual];
     }
     const { bars, step } = this.#span;
     const starts = Array.from({ length: bars }, (_, i) => (Math.floor(now / step) - bars + 1 + i) * step);

@@ -2,15 +2,12 @@
 
 import { html, nothing } from "./lit/lit-html.js";
 import { grid, notice, stored, time } from "./parts.js";
-import { counted, digits, sentence, visible } from "./text.js";
+import { capital, counted, digits, sentence, visible } from "./text.js";
 
 /**
  * @typedef {{name: string, work: string, node_id: string, shard?: number, state: string, problem: boolean,
  *   last_success: number, behind: number, unit: string, error?: string}} Duty
  */
-
-/** @param {string} text */
-const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** @param {Duty} duty */
 const nameOf = ({ work, shard, node_id: member }) =>

@@ -28,6 +28,7 @@ export class History {
   #page;
   #source;
   #verdict = new Verdict();
+  /** @type {Pager} */
   #pager = new Pager([].values());
 
   /**

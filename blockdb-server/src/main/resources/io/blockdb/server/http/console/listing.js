@@ -17,7 +17,7 @@ import { counted, digits } from "./text.js";
  * @typedef {import("./revisions.js").Table} Table
  * @typedef {import("./proofs.js").Checked & {revised?: boolean}} Row
  * @typedef {{name: string | null, count: number, sum: string | null}} Group
- * @typedef {{groups: Group[], more: boolean, check: Check}} Totals
+ * @typedef {{groups: Group[], more: boolean, mixed?: Record<string, string[]>, check: Check}} Totals
  */
 
 const SHOWN_AT_ONCE = 25;
@@ -78,7 +78,11 @@ function totalsOf(groups) {
     });
     return { name, count, sum };
   });
-  return { groups: shown, more: groups.length > shown.length };
+  return {
+    groups: shown,
+    more: groups.length > shown.length,
+    mixed: groups.find((group) => group.mixedCurrencies)?.mixedCurrencies,
+  };
 }
 
 /** The records on the screen. */
@@ -102,6 +106,7 @@ export class Listing {
   #query;
   #search;
   #verdict = new Verdict();
+  /** @type {Pager} */
   #pager = new Pager([].values());
 
   /**
@@ -193,14 +198,6 @@ export class Listing {
     }
     Object.assign(total, { more: part?.cursor !== null, busy: false });
     this.#page.redraw();
-  }
-
-  /** Such as "25 of 171 records". */
-  title() {
-    const { rows, more, count = this.serverCount?.count ?? 0 } = this;
-    return more && count > rows.length
-      ? `${digits(rows.length)} of ${this.serverCount?.more ? "at least " : ""}${counted(count, "record")}`
-      : (more ? "The first " : "") + counted(rows.length, "record");
   }
 
   /** All records of the list, also those that are not on the screen. They are the server's word. */
@@ -359,7 +356,17 @@ export class Listing {
       return;
     }
     const { table, at, pageSize, signal } = this.#asked(LOADED_AT_ONCE);
-    const asked = { table, at, pageSize, signal, where, groupBy, sum, verify: false, onGaps: this.#noteGaps };
+    const asked = {
+      table,
+      at,
+      pageSize,
+      signal,
+      where,
+      groupBy,
+      sum,
+      verify: false,
+      onGaps: this.#noteGaps,
+    };
     const groups = [];
     for await (const group of this.#source.db.groups(asked)) {
       if (groups.push(group) > LOADED_AT_ONCE) {

@@ -31,6 +31,7 @@ const ROUTES = [
   ["", { section: "Overview", load: () => import("./overview.js") }],
   ["tables", { section: "Browse", load: () => import("./tables.js"), unmarked: true, allowed: (user) => user.sees() }],
   ["table", { section: "Browse", load: () => import("./table.js"), allowed: (user) => user.sees() }],
+  ["changes", { section: "Browse", load: () => import("./changes.js"), allowed: (user) => user.sees() }],
   ["record", { section: "Browse", load: () => import("./record.js"), allowed: (user) => user.sees() }],
   ["transaction", { section: "Browse", load: () => import("./transaction.js"), allowed: (user) => user.sees() }],
   ["ledger", { section: "Ledger", load: () => import("./ledger.js"), allowed: (user) => user.audits }],
@@ -175,6 +176,13 @@ function pageOf(user, params, signal) {
     user,
     redraw,
     reload: visit,
+    go(hash) {
+      const before = location.hash;
+      location.hash = hash;
+      if (location.hash === before) {
+        visit();
+      }
+    },
     lengths: currentPosition().lengths,
     closeDialog,
     trust: () => (trust ??= openTrust(db, signal)),

@@ -21,6 +21,7 @@ import { textOf } from "./text.js";
  * @property {(title: string, content: unknown) => void} dialog
  * @property {() => void} closeDialog
  * @property {() => Promise<void>} reload opens the page again
+ * @property {(address: string) => void} go opens an address, also if it is the present one
  * @property {Map<string, number>} lengths how many rows each list shows. The browser's Back button brings them back
  */
 

@@ -3,7 +3,7 @@
 
 import { BlockDbError, UnprovedError } from "./client/index.js";
 import { Check, Mismatch, worstOf } from "./marks.js";
-import { naming, revisionOfEntry } from "./revisions.js";
+import { naming, principalsOf, revisionOfEntry } from "./revisions.js";
 import { connect, SEARCH_TIMEOUT } from "./server.js";
 import { digits, explained } from "./text.js";
 
@@ -71,15 +71,19 @@ export async function withProofs(page, load) {
   );
 }
 
-/** Takes a list apart into the portions that the user asks for. After a failure it gives no more, so it never skips one. */
+/**
+ * Takes a list apart into the portions that the user asks for. After a failure it gives no more, so it never skips one.
+ *
+ * @template [E=Entry]
+ */
 export class Pager {
   more = true;
   #entries;
-  /** @type {IteratorResult<Entry, void> | undefined} */
+  /** @type {IteratorResult<E, void> | undefined} */
   #next;
   #broken = false;
 
-  /** @param {AsyncIterator<Entry, void> | Iterator<Entry, void>} entries */
+  /** @param {AsyncIterator<E, void> | Iterator<E, void>} entries */
   constructor(entries) {
     this.#entries = entries;
   }
@@ -87,7 +91,7 @@ export class Pager {
   /**
    * @template T
    * @param {number} count
-   * @param {(entry: Entry) => Promise<T>} convert
+   * @param {(entry: E) => Promise<T>} convert
    */
   async take(count, convert) {
     if (this.#broken) {
@@ -116,7 +120,7 @@ const provedNames = new WeakMap();
  * @param {BlockDb} db
  * @param {string} id
  */
-function provedName(page, db, id) {
+export async function provedName(page, db, id) {
   const { who, audits } = page.user;
   if (!audits || id === "") {
     return id === who.principal ? (who.name ?? undefined) : undefined;
@@ -130,7 +134,10 @@ function provedName(page, db, id) {
       principal.then((entry) => (entry?.value ? /** @type {{name?: string}} */ (entry.json()).name : undefined)),
     );
   }
-  return names.get(id);
+  const name = await names.get(id);
+  // The name of an account of single sign-on is erasable, and no receipt has it.
+  const listed = name === `sso-${id}` ? (await principalsOf(page)).get(id) : undefined;
+  return listed && listed !== name ? `${listed} (name not proved)` : name;
 }
 
 /**
@@ -253,8 +260,9 @@ export function completenessOf({ problem }, verdict, { checked, advice }) {
  * @param {Page} page
  * @param {Check[]} rows
  * @param {Finding} list
+ * @param {string} [where] the rows are
  */
-export function checkList(page, rows, list) {
+export function checkList(page, rows, list, where = "on this page") {
   return new Check(page, async () => {
     const each = await Promise.all(rows.map(({ done }) => done));
     const worst = worstOf([list, ...each]);
@@ -262,7 +270,7 @@ export function checkList(page, rows, list) {
       return worst;
     }
     const entries = each.length === 1 ? "the entry" : `each of the ${digits(each.length)} entries`;
-    const signed = `The signed ledger has ${entries} on this page.`;
+    const signed = `The signed ledger has ${entries} ${where}.`;
     return {
       state: worst.state,
       label: worst === list ? list.label : "Proved, except for a withheld value",

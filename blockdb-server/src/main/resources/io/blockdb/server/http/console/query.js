@@ -15,6 +15,7 @@ import { quote } from "./client/index.js";
  * @property {string} sum a field
  * @property {string} group a field, perhaps with :day, :month or :year
  * @property {boolean} nocase whether filters of texts ignore upper and lower case
+ * @property {boolean} deleted whether deleted records are shown too
  * @property {string[]} columns the fields to show; empty for all
  */
 
@@ -81,6 +82,7 @@ export function queryOf(params) {
     sum: one("sum"),
     group: one("group"),
     nocase: params.has("nocase"),
+    deleted: params.has("deleted"),
     columns: params.getAll("column"),
   };
 }

@@ -144,12 +144,17 @@ export async function open(page) {
   const key = keyIn(params);
   const [table, holds] = await Promise.all([tableNamed(page, params.get("table") ?? "default"), holdsOf(page)]);
   const { name } = table;
-  const history = await History.open(page, table, key, (name.startsWith("_") && params.get("ledger")) || undefined);
   /** @type {[string, string][]} */
   const above = [
     ["Tables", address("tables")],
     [name, address("table", { table: name })],
   ];
+  if (!isSecureContext && !user.reads(name)) {
+    const changes = address("changes", { table: name, prefix: textOf(key), kind: "all" });
+    const text = html`This history needs the role reader, or HTTPS. <a href=${changes}>See who has changed the record</a>`;
+    return () => html`${heading(stored(key), { above })}${notice("info", text)}`;
+  }
+  const history = await History.open(page, table, key, (name.startsWith("_") && params.get("ledger")) || undefined);
   if (history.changes.length === 0) {
     const similar = address("table", { table: name, prefix: textOf(key) });
     return () => html`${heading(stored(key), { above, below: table.proved ? history.check?.mark() : undefined })}

@@ -62,22 +62,31 @@ export function revisionOfEntry(entry, readable) {
 const listedNames = new WeakMap();
 
 /**
- * Returns a function that adds the name of its author to a revision, as far as the user may know names. They are the server's word.
+ * The names of the principals by their ids, as far as the user may know them. They are the server's word.
  *
  * @param {import("./page.js").Page} page
  */
-export async function naming(page) {
+export async function principalsOf(page) {
   const { db, user, signal } = page;
   const own = { principals: [{ id: user.who.principal, name: user.who.name }] };
   const listed =
     listedNames.get(page) ?? (user.audits ? db.request("auth/principals", { signal }) : Promise.resolve(own));
   listedNames.set(page, listed);
   const { principals } = await listed;
-  const names = new Map(principals.map(({ id, name }) => [id, name]));
-  return (/** @type {Revision} */ revision) => ({ ...revision, authorName: names.get(revision.author) ?? undefined });
+  return new Map(principals.flatMap(({ id, name }) => (id && name ? [[id, name]] : [])));
 }
 
-/** @param {Revision} revision */
+/**
+ * Returns a function that adds such a name to a revision.
+ *
+ * @param {import("./page.js").Page} page
+ */
+export async function naming(page) {
+  const names = await principalsOf(page);
+  return (/** @type {Revision} */ revision) => ({ ...revision, authorName: names.get(revision.author) });
+}
+
+/** @param {Pick<Revision, "author" | "authorName">} revision */
 export function authorOf({ author, authorName }) {
   if (authorName !== undefined) {
     return stored(authorName);
@@ -87,7 +96,7 @@ export function authorOf({ author, authorName }) {
     : html`<span class="soft">not recorded</span>`;
 }
 
-/** @param {Revision} revision */
+/** @param {Pick<Revision, "author" | "authorName">} revision */
 export const byAuthor = (revision) => (revision.author ? html`by ${authorOf(revision)}` : nothing);
 
 /**

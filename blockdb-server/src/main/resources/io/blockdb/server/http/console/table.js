@@ -1,17 +1,17 @@
 // The records of one table as a grid, with their totals.
 
+import { ChangeList } from "./change-list.js";
 import { parseAt } from "./client/moment.js";
 import { csvOf } from "./csv.js";
-import { evidenceButton } from "./evidence.js";
 import { columnsOf, labelOf, leavesIn } from "./fields.js";
 import { Listing } from "./listing.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address, recordAddress } from "./page.js";
 import {
   action,
+  checkbox,
   download,
   grid,
-  heading,
   icon,
   notice,
   PROOF_COLUMN,
@@ -21,10 +21,11 @@ import {
   time,
 } from "./parts.js";
 import { Pager } from "./proofs.js";
-import { paramsOf, queryOf, split, typed } from "./query.js";
-import { authorOf, holdsOf, rulesOf, tableNamed } from "./revisions.js";
+import { paramsOf, queryOf, searchOf, split, typed } from "./query.js";
+import { authorOf, holdsOf, tableNamed } from "./revisions.js";
 import { columnChooser, groupLabel, hasTextFilter, searchView, typedIn } from "./search.js";
-import { counted, dayOf, digits, explained, grouped, isoOf, textOrHex, timeOf, visible } from "./text.js";
+import { tableHeading } from "./table-heading.js";
+import { counted, dayOf, digits, explained, grouped, isoOf, lengthOf, textOrHex, timeOf, visible } from "./text.js";
 
 /**
  * @typedef {import("./fields.js").Column} Column
@@ -38,9 +39,6 @@ const COLUMNS_EXPORTED = 1000;
 
 /** So many columns fit side by side on paper. With more, a record takes several lines. */
 const COLUMNS_PRINTED = 10;
-
-const WITHOUT_VALUES =
-  "Your role shows who wrote which key. To see the values too, ask the administrator for the role reader.";
 
 /** How many records are read to find the fields of a table. */
 const SAMPLE = 25;
@@ -83,7 +81,7 @@ function saveRecords(table, records, query) {
  * @param {Query} query
  * @param {import("./listing.js").Totals} totals
  */
-function totalsCard(table, { group, sum }, { groups, more, check }) {
+function totalsCard(table, { group, sum }, { groups, more, mixed = {}, check }) {
   const names = [...(group ? [groupLabel(group)] : []), "Records", ...(sum ? [`Sum of ${labelOf(sum)}`] : [])];
   const cells = groups.map((one) => [
     ...(group ? [one.name ?? ""] : []),
@@ -102,6 +100,12 @@ function totalsCard(table, { group, sum }, { groups, more, check }) {
       <div class="row"><h2 id="totals">Totals</h2>${check.mark()}</div>
       ${group ? saveButton("Download the totals", table + "-totals.csv", () => csvOf([names, ...cells])) : nothing}
     </div>
+    ${Object.entries(mixed).map(([field, values]) =>
+      notice(
+        "warn",
+        html`This sum mixes currencies: ${stored(labelOf(field))} has ${stored(values.join(", "))}. Group by that field.`,
+      ),
+    )}
     ${more ? notice("warn", `These are only the first ${counted(groups.length, "group")}. Narrow the search.`) : nothing}
     ${
       group
@@ -166,6 +170,7 @@ function rowView({ revision: record, check, revised }, columns, dated) {
     <td class="tight">${check.sign()}</td>
     <th scope="row">
       <a href=${recordAddress(record)}>${stored(record.key, 60)}</a>
+      ${record.deleted ? html`<span class="tag bad">deleted</span>` : nothing}
       ${revised ? html`<span class="tag warn" title="This record has several revisions.">changed</span>` : nothing}
       ${record.value === null ? html`<span class="tag">${record.withheld ? "withheld" : "erased"}</span>` : nothing}
     </th>
@@ -175,8 +180,48 @@ function rowView({ revision: record, check, revised }, columns, dated) {
   </tr>`;
 }
 
+/** @param {Column[]} columns */
+const printClass = (columns) => (columns.length > COLUMNS_PRINTED ? "wrapped" : "");
+
 /**
- * For an auditor who may not read a table that cannot prove its keys.
+ * The records that the query would list, had nobody deleted them. A filter may also match an earlier value.
+ *
+ * @type {(page: Page, table: string, query: Query) => Promise<ChangeList>}
+ */
+function deletedOf(page, table, query) {
+  const asked = { table, prefix: query.prefix || undefined, to: query.at || undefined, where: searchOf(query).where };
+  return ChangeList.open(page, { ...asked, kinds: ["deleted"] }, { keeps: ({ kind }) => kind === "deleted" });
+}
+
+/**
+ * A deleted record as a row: its last value, with the time and the author of its deletion.
+ *
+ * @type {(table: string, row: import("./change-list.js").ChangeRow, readable: boolean) => import("./listing.js").Row}
+ */
+function deletedRow(table, { change: { key, previous }, steps, check }, readable) {
+  const { sequence = 0, author = "", authorName, timestamp } = steps.findLast(({ kind }) => kind === "deleted") ?? {};
+  const last = readable ? { value: previous?.value, withheld: previous?.state === "withheld" } : {};
+  return { revision: { table, key, sequence, deleted: true, author, authorName, timestamp, ...last }, check };
+}
+
+/** @type {(page: Page, list: ChangeList, rows: import("./listing.js").Row[], columns: Column[]) => unknown} */
+function deletedCard(page, list, rows, columns) {
+  const names = columns.map(
+    ({ field, kind }) => html`<th scope="col" class=${kind}>${stored(labelOf(field), 40)}</th>`,
+  );
+  const body = rows.map((row) => rowView(row, columns, true));
+  return html`<section class="card deleted ${printClass(columns)}" aria-labelledby="deleted">
+    <div class="title">
+      <div class="row"><h2 id="deleted">${lengthOf(list, "deleted record")}</h2>${list.check?.mark()}</div>
+      <p class="soft">No total includes a deleted record.</p>
+    </div>
+    ${rows.length > 0 ? grid("Table of the deleted records", [PROOF_COLUMN, "Key", ...names, "Deleted on", "By"], body) : nothing}
+    ${list.more ? html`<p>${action(page, "Show more deleted records", () => list.showMore())}</p>` : nothing}
+  </section>`;
+}
+
+/**
+ * For an auditor who may not read a table, where no proof of state lists its keys.
  *
  * @param {string} table
  */
@@ -184,8 +229,8 @@ function lookUp(table) {
   const submit = submitted((field) => location.assign(address("record", { table, key: field("key") })));
   return html`<form class="card" @submit=${submit}>
     <p>
-      You can check the newest change of a record whose key you know, or follow all changes in the
-      <a href=${address("ledger")}>ledger</a>.
+      Without values, this list needs a proved table, and a page from HTTPS or localhost. Instead you can see
+      <a href=${address("changes", { table, kind: "all" })}>all keys with their changes</a>, or look up one key.
     </p>
     <div class="fields">
       <label class="wide">Key <input name="key" required spellcheck="false" /></label>
@@ -242,19 +287,12 @@ export async function open(page) {
   const [table, holds] = await Promise.all([tableNamed(page, page.params.get("table") ?? "default"), holdsOf(page)]);
   const { name } = table;
   const readable = page.user.reads(name);
-  const top = (/** @type {unknown} */ actions) =>
-    html`${heading(stored(name), { above: [["Tables", address("tables")]], below: rulesOf(table, holds), actions })}
-      ${readable ? nothing : notice("info", WITHOUT_VALUES)}`;
-  if (!readable && !table.proved) {
-    return () => html`${top(undefined)}${lookUp(name)}`;
+  const top = () => tableHeading(page, table, holds, "Records", query.prefix);
+  if (!readable && !(table.proved && isSecureContext)) {
+    return () => html`${top()}${lookUp(name)}`;
   }
-  const go = (/** @type {Partial<Query>} */ changes) => {
-    const before = location.hash;
-    location.hash = address("table", paramsOf(name, { ...query, ...typedIn(), ...changes }));
-    if (location.hash === before) {
-      page.reload();
-    }
-  };
+  const go = (/** @type {Partial<Query>} */ changes) =>
+    page.go(address("table", paramsOf(name, { ...query, ...typedIn(), ...changes })));
   /** A search that fails leaves its controls on the page, so that the user can correct it. */
   let failure = "";
   const [listing, sample] = await Promise.all([
@@ -264,7 +302,9 @@ export async function open(page) {
     }),
     readable ? sampleOf(page, name, query.prefix) : [],
   ]);
-  const known = () => columnsOf([...(listing?.rows.map(({ revision }) => revision) ?? []), ...sample]);
+  const deleted = listing && query.deleted ? await deletedOf(page, name, query).catch(explained) : undefined;
+  const gone = () => (typeof deleted === "object" ? deleted.rows.map((row) => deletedRow(name, row, readable)) : []);
+  const known = () => columnsOf([...[...(listing?.rows ?? []), ...gone()].map(({ revision }) => revision), ...sample]);
   const search = searchView(page, query, known().slice(0, COLUMNS_SHOWN), go);
 
   /** @param {Listing} shown */
@@ -279,10 +319,12 @@ export async function open(page) {
     const save = async () => saveRecords(name, await shown.all(), query);
     return html`${[...shown.gaps].map(gapNotice)}
       ${shown.totals ? totalsCard(name, query, shown.totals) : nothing}
-      <section class="card records ${columns.length > COLUMNS_PRINTED ? "wrapped" : ""}" aria-labelledby="count">
+      ${typeof deleted === "object" ? deletedCard(page, deleted, gone(), columns) : deleted && notice("bad", deleted)}
+      <section class="card records ${printClass(columns)}" aria-labelledby="count">
         <div class="title">
-          <div class="row"><h2 id="count" aria-live="polite" aria-busy=${shown.serverCount?.busy ?? false}>${shown.title()}</h2>${mark}</div>
+          <div class="row"><h2 id="count" aria-live="polite" aria-busy=${shown.serverCount?.busy ?? false}>${lengthOf(shown, "record", shown.count ?? shown.serverCount?.count, shown.serverCount?.more)}</h2>${mark}</div>
           <div class="row controls">
+            ${table.policy === "versioned" && !name.startsWith("_") ? checkbox("Show deleted records", "deleted", query.deleted, () => go({ deleted: !query.deleted })) : nothing}
             ${offered.length > 1 ? columnChooser(page, offered, columns, go) : nothing}
             ${rows.length > 0 ? action(page, "Download CSV", save, { sign: "save" }) : nothing}
           </div>
@@ -296,12 +338,7 @@ export async function open(page) {
         ${more ? html`<p>${action(page, "Show more", () => shown.showMore())}</p>` : nothing}
       </section>`;
   };
-  const scope = query.prefix ? html`all keys that begin with “${stored(query.prefix, 30)}”` : "the whole table";
-  const evidence = () => {
-    const button = evidenceButton(page, { table: name, prefix: query.prefix || undefined });
-    return button && html`${button}<span class="quiet">of ${scope}</span>`;
-  };
-  return () => html`${top(evidence())} ${search()}
+  return () => html`${top()} ${search()}
     ${query.at && listing ? pastNotice(name, query) : nothing}
     ${listing ? records(listing) : notice("bad", failure)}`;
 }

@@ -55,6 +55,19 @@ export const grouped = (decimal) => decimal.replace(/(?<=^-?\d+)(?=(\d{3})+(\.|$
  */
 export const counted = (number, one, many = one + "s") => `${digits(number)} ${number === 1 ? one : many}`;
 
+/**
+ * Such as "25 of 171 records".
+ *
+ * @param {{rows: unknown[], more: boolean}} list
+ * @param {string} noun
+ * @param {number} [total]
+ * @param {boolean} [atLeast] whether the total may be higher
+ */
+export const lengthOf = ({ rows, more }, noun, total = 0, atLeast = false) =>
+  more && total > rows.length
+    ? `${digits(rows.length)} of ${atLeast ? "at least " : ""}${counted(total, noun)}`
+    : (more ? "The first " : "") + counted(rows.length, noun);
+
 /** @param {number} micros since the Unix epoch */
 export const isoOf = (micros) => new Date(Math.floor(micros / 1000)).toISOString();
 
@@ -68,7 +81,10 @@ export function dayOf(micros) {
 export const timeOf = (micros) => `${dayOf(micros)}, ${isoOf(micros).slice(11, 19)} UTC`;
 
 /** @param {string} text */
-export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.?]$/.test(text) ? "" : ".");
+export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** @param {string} text */
+export const sentence = (text) => capital(text) + (/[.?]$/.test(text) ? "" : ".");
 
 /**
  * What went wrong, without the names that are meant for programs.

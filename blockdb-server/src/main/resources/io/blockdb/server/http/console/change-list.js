@@ -1,0 +1,132 @@
+// Loads the changes of a table between two moments, portion by portion, with their marks.
+
+import { Verdict } from "./client/index.js";
+import { checkedOf, checkList, completenessOf, notChecked, Pager, provedName, withProofs } from "./proofs.js";
+import { principalsOf } from "./revisions.js";
+
+/**
+ * @typedef {import("./client/index.js").DiffOptions & {table: string}} Question
+ * @typedef {import("./client/index.js").Entry} Entry
+ * @typedef {import("./client/index.js").RecordChange} RecordChange
+ * @typedef {import("./marks.js").Check} Check
+ * @typedef {import("./page.js").Page} Page
+ * @typedef {import("./proofs.js").Source} Source
+ * @typedef {RecordChange["events"][number] & {replaced?: Entry}} Step an event, with the value before it if that is known
+ * @typedef {{change: RecordChange, steps: Step[], check: Check}} ChangeRow
+ */
+
+const SHOWN_AT_ONCE = 25;
+
+/**
+ * The events of a record with their values. A plain answer has only three of the values.
+ *
+ * @param {RecordChange} change
+ * @returns {Step[]}
+ */
+function stepsOf({ before, previous, after, events, eventCount }) {
+  let current = eventCount === events.length ? before : undefined;
+  return events.map((event) => {
+    const entry = event.entry ?? [before, previous, after].find((one) => one?.sequence === event.sequence);
+    const step = { ...event, entry, replaced: current };
+    current = event.kind === "added" || event.kind === "changed" ? entry : current;
+    return step;
+  });
+}
+
+export class ChangeList {
+  /** @type {ChangeRow[]} */
+  rows = [];
+  more = false;
+  /** @type {Check | undefined} */
+  check;
+  /** @type {string | undefined} The name of the author that the question names, as well proved as the rows. */
+  authorName;
+  #page;
+  #source;
+  #pager;
+  #verdict = new Verdict();
+
+  /**
+   * @param {Page} page
+   * @param {Source} source
+   * @param {(verdict?: Verdict) => AsyncIterator<RecordChange, void>} changes
+   */
+  constructor(page, source, changes) {
+    this.#page = page;
+    this.#source = source;
+    this.#pager = new Pager(changes(source.states && this.#verdict));
+  }
+
+  /**
+   * @param {Page} page
+   * @param {Question} question
+   * @param {{complete?: boolean, keeps?: (change: RecordChange) => boolean}} options `complete` proves that nothing is missing,
+   *   which reads every record of the range
+   */
+  static open(page, question, { complete, keeps = () => true }) {
+    return withProofs(page, async (source) => {
+      const db = (complete && source.states) || source.db;
+      const pageSize = complete ? undefined : SHOWN_AT_ONCE + 1;
+      const list = new ChangeList(page, source, async function* (verdict) {
+        for await (const change of db.diff({ ...question, pageSize, verdict, signal: page.signal })) {
+          if (keeps(change)) {
+            yield change;
+          }
+        }
+      });
+      await list.showMore(page.lengths.get("changes"));
+      list.authorName = await list.#nameOf(question.author ?? "");
+      return list;
+    });
+  }
+
+  /** @param {string} id */
+  async #nameOf(id) {
+    return this.#source.states ? provedName(this.#page, this.#source.db, id) : (await principalsOf(this.#page)).get(id);
+  }
+
+  /**
+   * @param {RecordChange} change
+   * @returns {Promise<ChangeRow>}
+   */
+  async #rowOf(change) {
+    const [page, source] = [this.#page, this.#source];
+    const steps = await Promise.all(
+      stepsOf(change).map(async (step) => ({ ...step, authorName: await this.#nameOf(step.author) })),
+    );
+    if (source.problem !== undefined) {
+      return { change, steps, check: notChecked(page, source.problem) };
+    }
+    const entries = new Set([change.before, ...steps.map(({ entry }) => entry)].flatMap((entry) => entry ?? []));
+    const checks = await Promise.all([...entries].map(async (entry) => (await checkedOf(page, source, entry)).check));
+    const checked = ["The values, authors and times of this record come from the receipts of its entries."];
+    const open = ["Whether the record has other changes. The mark above the list says that."];
+    return {
+      change,
+      steps,
+      check: checkList(page, checks, { state: "proved", label: "Proved", checked, open }, "of this record"),
+    };
+  }
+
+  async showMore(count = SHOWN_AT_ONCE) {
+    this.rows.push(...(await this.#pager.take(count, (change) => this.#rowOf(change))));
+    this.more = this.#pager.more;
+    this.#page.lengths.set("changes", Math.max(this.rows.length, SHOWN_AT_ONCE));
+    const whole = completenessOf(this.#source, this.#verdict, {
+      checked: [
+        "As far as the list goes, no write, deletion or expiry is missing. The browser itself has applied the filters.",
+      ],
+      advice: "In a proved table, the page Changes can prove that no write is missing.",
+    });
+    if (whole.state === "proved") {
+      whole.label = "No write is missing" + (this.more ? " so far" : "");
+    } else if (this.rows.length === 0 && this.#verdict.unproved.has("complete")) {
+      Object.assign(whole, { state: "unchecked", label: "The server’s word" });
+    }
+    this.check = checkList(
+      this.#page,
+      this.rows.map(({ check }) => check),
+      whole,
+    );
+  }
+}

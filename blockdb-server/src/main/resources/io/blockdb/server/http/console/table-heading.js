@@ -1,0 +1,29 @@
+// The top of the pages about one table.
+
+import { evidenceButton } from "./evidence.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { address } from "./page.js";
+import { heading, notice, stored, tabs } from "./parts.js";
+import { rulesOf } from "./revisions.js";
+
+const WITHOUT_VALUES =
+  "Your role shows who wrote which key. To see the values too, ask the administrator for the role reader.";
+
+/**
+ * @param {import("./page.js").Page} page
+ * @param {import("./revisions.js").Table} table
+ * @param {import("./revisions.js").Hold[]} holds
+ * @param {"Records" | "Changes"} current
+ * @param {string} [prefix]
+ */
+export function tableHeading(page, table, holds, current, prefix) {
+  const { name } = table;
+  const readable = page.user.reads(name);
+  const selection = { table: name, prefix: prefix || undefined };
+  const button = readable || table.proved ? evidenceButton(page, selection) : undefined;
+  const scope = prefix ? html`all keys that begin with “${stored(prefix, 30)}”` : "the whole table";
+  const actions = button && html`${button}<span class="quiet">of ${scope}</span>`;
+  return html`${heading(stored(name), { above: [["Tables", address("tables")]], below: rulesOf(table, holds), actions })}
+    ${name.startsWith("_") ? nothing : tabs(current, { Records: address("table", selection), Changes: address("changes", selection) })}
+    ${readable ? nothing : notice("info", WITHOUT_VALUES)}`;
+}

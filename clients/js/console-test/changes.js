@@ -1,0 +1,105 @@
+// The auditor's first question: what was changed or deleted after the books were closed, and by whom?
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  marks,
+  mustBeAccessible,
+  PLAIN_HOST,
+  press,
+  savedEvidence,
+  settled,
+  tab,
+  textOf,
+  verdictOf,
+  visit,
+} from "./browser.js";
+import { demo, sharded, single, tokenOfNew } from "./servers.js";
+
+/** @param {import("./browser.js").Page} page */
+const changedKeys = (page) => page.locator(".changes h3").allInnerTexts();
+
+test("an auditor finds the late change and the deleted invoice without a key, and checks the evidence offline", async (t) => {
+  const server = await demo(t);
+  const page = await tab(t, server, server.token);
+  /** @type {(table: string, label: string, option: string) => Promise<void>} */
+  const searchAfterTheQuarter = async (table, label, option) => {
+    await visit(page, "tables");
+    await press(page, table);
+    await press(page, "Changes");
+    await page.getByLabel("After the end of").fill("2026-03-31");
+    await page.getByLabel(label, { exact: true }).selectOption(option);
+    await press(page, "Search");
+  };
+  await searchAfterTheQuarter("payments", "By", "jonas");
+  assert.deepEqual(await changedKeys(page), ["acme/2026-03/P-1042"]);
+  assert.match(await textOf(page), /P-1042 Changed by jonas 9 Apr 2026.* amount from 12480\.00 → to 10480\.00/);
+  assert.equal(await marks(page, ".mark"), "partly proved");
+  await page.getByLabel("Key begins with").fill("acme/");
+  await press(page, "Search");
+  await press(page, "Prove that the list is complete");
+  assert.equal(await marks(page, ".mark"), "proved proved");
+  const payments = await savedEvidence(page);
+
+  await searchAfterTheQuarter("invoices", "Show", "deletions");
+  assert.match(await textOf(page), / 1 record .*INV-2184 Deleted by jonas 6 May 2026.* amount 7350\.00/);
+  await mustBeAccessible(page, "the changes");
+  await press(page, (await changedKeys(page))[0]);
+  const invoice = await savedEvidence(page);
+
+  assert.equal(await verdictOf(page, invoice), "outcome valid");
+  assert.match(await textOf(page), /7350\.00.* 2026-05-06 .* Deleted by jonas/);
+  assert.equal(await verdictOf(page, payments), "outcome valid");
+  assert.match(
+    await textOf(page),
+    /Summary Records 31 Unchanged 30 Changed 1 .* 42,218\.90 .* 40,218\.90 .* → 10480\.00 jonas 2026-04-09/,
+  );
+  assert.equal(await page.locator("[aria-label='Unchanged records'] tbody tr").count(), 30);
+});
+
+test("with shards, the overview, a list and the changes show what was deleted or changed back", async (t) => {
+  const server = await sharded;
+  const table = "prices";
+  await server.admin.createTable(table, { policy: "versioned", proved: true });
+  for (const [key, price] of ["a1", "a2", "a1", "b5", "b", "c6", "c", "c7"]) {
+    await (price ? server.admin.put(key, `{"price":${price}}`, { table }) : server.admin.delete(key, { table }));
+  }
+  const page = await tab(t, server, server.token);
+  await visit(page, "");
+  assert.match(await textOf(page), /Recent corrections .* b Deleted root .* a Changed root/);
+  await press(page, "All changes of prices");
+  assert.match(await textOf(page), /price from 1 → to 2 .* price from 2 → to 1/);
+
+  // A server that hides the changes gets no tick, and the proof finds them.
+  await page.route("**/api/v1/diff?*", async (asked) =>
+    asked.fulfill({ json: { ...(await (await asked.fetch()).json()), changes: [] } }),
+  );
+  await visit(page, "changes?table=prices");
+  assert.deepEqual([await changedKeys(page), await marks(page)], [[], "unchecked"]);
+  await press(page, "Prove that the list is complete");
+  assert.deepEqual([await changedKeys(page), await marks(page)], [["a", "b", "c"], "shards"]);
+  await page.unrouteAll();
+
+  await visit(page, "table?table=prices&sum=price");
+  await page.getByLabel("Show deleted records").check();
+  await settled(page);
+  assert.match(
+    await textOf(page),
+    /Sum of price 8 .* 1 deleted record .* b deleted 5 .* 2 records .* a changed 1 .* c changed 7/,
+  );
+});
+
+test("on plain HTTP, an auditor gets a list without marks, and evidence that checks itself", async (t) => {
+  const server = await single;
+  const token = await tokenOfNew(server, { name: "remote-auditor", role: "auditor" });
+  const page = await tab(t, { ...server, url: server.url.replace("127.0.0.1", PLAIN_HOST) }, token, { pinned: false });
+  await visit(page, "table?table=payments");
+  await press(page, "all keys with their changes");
+  assert.match(await textOf(page), /plain HTTP, so nothing is checked.* Changed by jonas/);
+  await page.getByText("25 of 175 records").waitFor();
+  assert.match(await marks(page, ".mark"), /^(unchecked ?){26}$/);
+  await press(page, "acme/2026-03/P-1042");
+  await press(page, "See who has changed the record");
+  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
+  assert.match(await textOf(page), /No values.* Changed by jonas/);
+});

@@ -81,7 +81,7 @@ class BackupGrowthTest {
                 "%d days: %d objects, %d read, %d final packs, %d more objects a year%n",
                 DAYS, bucket.names("").size(), read.size(), packs.size(), perYear);
         assertTrue(perYear < 2000 && read.size() + perYear < 10_000);
-        assertTrue(bucket.names("steps/").size() < 50_000, "the steps of about one day stay");
+        assertTrue(bucket.names("steps/").size() < 2 * 43_200, "steps go a day after the end of their pack");
 
         String url = Seaweed.shared().url(Seaweed.shared().newBucket(true), "db");
         Bucket s3 = Buckets.open(url, S3Server.VARIABLES);

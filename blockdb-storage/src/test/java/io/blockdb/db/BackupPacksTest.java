@@ -1,5 +1,8 @@
 package io.blockdb.db;
 
+import io.blockdb.bucket.Buckets;
+import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -17,6 +20,8 @@ import io.blockdb.db.copies.BackupInUseException;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.testing.Sample;
+import io.blockdb.testing.Seaweed;
+import io.blockdb.testing.S3Server;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -111,6 +116,44 @@ class BackupPacksTest {
         scene.assertWhole(scene.bucket);
         scene.pass(Duration.ofDays(scene.random.nextInt(2) * 8L));
         scene.settle(next);
+    }
+
+    @Test
+    void uploadsGoOnWhileAPackOrAnErasureWaitsForTheBucket() throws IOException {
+        try (BackupScene scene = beforeAllKindsOfWork()) {
+            Set<String> held = new HashSet<>();
+            scene.bucket.hook((verb, name) -> {
+                if (verb.equals("put") && name.contains("packs/") && held.size() < 5 && held.add(name)) {
+                    scene.write();
+                    assertTrue(assertTimeoutPreemptively(Duration.ofMinutes(2), () -> scene.backup.copy()));
+                    assertEquals(scene.blocks(), BackupScene.blocks(ContinuousBackup.verify(scene.bucket, List.of(), BackupScene.QUIET)));
+                }
+            });
+            scene.settle(scene.backup);
+            assertEquals(5, held.size(), "an erasure, and both objects of a pack and of a merge");
+            scene.assertWhole(scene.bucket);
+        }
+    }
+
+    @Test
+    @Tag("soak")
+    void packsReplaceStepsOnARealServer() throws Exception {
+        Bucket bucket = Buckets.open(Seaweed.shared().url(Seaweed.shared().newBucket(true), "db"), S3Server.VARIABLES);
+        try (BackupScene scene = new BackupScene(2, Duration.ZERO, 1 << 20)) {
+            ContinuousBackup writer = scene.writer(bucket);
+            for (int round = 0; round < 5; round++) {
+                scene.write();
+                scene.erase(0);
+                scene.settle(writer);
+            }
+            bucket.delete(bucket.list("values/packs/final/", "", 1).get(0));
+            scene.pass(Duration.ofDays(8));
+            scene.settle(writer);
+            for (String replaced : List.of("steps/", "packs/interim/", "values/0/", "values/packs/interim/")) {
+                bucket.versions(replaced, version -> fail(version.toString()));
+            }
+            scene.assertExact(scene.restore(bucket, Mode.STRICT));
+        }
     }
 
     @Test

@@ -1,8 +1,5 @@
 package io.blockdb.db;
 
-import io.blockdb.bucket.Buckets;
-import static org.junit.jupiter.api.Assertions.fail;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -11,17 +8,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.blockdb.bucket.Bucket;
+import io.blockdb.bucket.Buckets;
 import io.blockdb.db.RestoreRequest.Mode;
 import io.blockdb.db.copies.BackupHost;
 import io.blockdb.db.copies.BackupInUseException;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.S3Server;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seaweed;
-import io.blockdb.testing.S3Server;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -126,7 +126,9 @@ class BackupPacksTest {
                 if (verb.equals("put") && name.contains("packs/") && held.size() < 5 && held.add(name)) {
                     scene.write();
                     assertTrue(assertTimeoutPreemptively(Duration.ofMinutes(2), () -> scene.backup.copy()));
-                    assertEquals(scene.blocks(), BackupScene.blocks(ContinuousBackup.verify(scene.bucket, List.of(), BackupScene.QUIET)));
+                    assertEquals(
+                            scene.blocks(),
+                            BackupScene.blocks(ContinuousBackup.verify(scene.bucket, List.of(), BackupScene.QUIET)));
                 }
             });
             scene.settle(scene.backup);

@@ -155,7 +155,7 @@ function readChange(row, table = "default") {
  */
 export async function diffTotals(http, options) {
   /** @type {DiffTotals} */
-  const all = { added: 0, changed: 0, deleted: 0, expired: 0, erased: 0, sums: [] };
+  const all = { added: 0, changed: 0, deleted: 0, expired: 0, erased: 0, sums: [], currencies: [] };
   const decimal = /^-?\d+(\.\d+)?$/;
   const read = (/** @type {Fields} */ page) => {
     const totals = page.object("totals");
@@ -165,7 +165,8 @@ export async function diffTotals(http, options) {
       after: addDecimals(sum.text("after", decimal), all.sums[i]?.after),
       unreadable: sum.count("unreadable") + (all.sums[i]?.unreadable ?? 0),
     }));
-    return [{ ...Object.fromEntries(KINDS.map((kind) => [kind, all[kind] + totals.count(kind)])), sums }];
+    const currencies = [...new Set([...all.currencies, ...totals.texts("currencies")])].sort();
+    return [{ ...Object.fromEntries(KINDS.map((kind) => [kind, all[kind] + totals.count(kind)])), sums, currencies }];
   };
   for await (const soFar of diffPages(http, options, read, { count: true, sum: options.sum })) {
     Object.assign(all, soFar);

@@ -226,6 +226,8 @@ export interface FieldChange {
 export interface DiffTotals extends Record<ChangeKind, number> {
   /** `unreadable` counts the values that are erased or have no number in the field. */
   sums: { field: string; before: string; after: string; unreadable: number }[];
+  /** Some that the added values name. With several, a sum may have added euros to dollars. */
+  currencies: string[];
 }
 
 export interface Page<T> {

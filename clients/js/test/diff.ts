@@ -58,7 +58,7 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
       );
       assert.deepEqual([found[1].fields, found[2].fields], [[], [{ field: "n", before: "1", after: "2.5" }]]);
       assert.deepEqual(await plain.diffTotals({ table, from, sum: "n" }), {
-        ...{ added: 1, changed: 2, deleted: 1, expired: 1, erased: 1 },
+        ...{ added: 1, changed: 2, deleted: 1, expired: 1, erased: 1, currencies: [] },
         sums: [{ field: "n", before: "4", after: "6.0", unreadable: 0 }],
       });
       const questions: DiffOptions[] = [

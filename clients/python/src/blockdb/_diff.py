@@ -88,6 +88,8 @@ class DiffTotals:
 
     counts: Mapping[ChangeKind, int]
     sums: Mapping[str, DiffSum]
+    currencies: frozenset[str]
+    """Some that the added values name. With several, a sum may have added euros to dollars."""
 
 
 def _flat(value: bytes) -> dict[str, str]:
@@ -176,7 +178,10 @@ class DiffQuery:
             sums[name] = DiffSum(
                 add(old.before, more.before), add(old.after, more.after), old.unreadable + more.unreadable
             )
-        return DiffTotals({kind: sum(page.counts[kind] for page in pages) for kind in pages[0].counts}, sums)
+        currencies = frozenset(each for page in pages for each in page.currencies)
+        return DiffTotals(
+            {kind: sum(page.counts[kind] for page in pages) for kind in pages[0].counts}, sums, currencies
+        )
 
 
 def _read_event(event: Fields) -> ChangeEvent:
@@ -194,4 +199,5 @@ def _read_totals(page: Fields) -> list[DiffTotals]:
     for each in totals.objects("sums"):
         before, after = (Decimal(each.required(side, str)) for side in ("before", "after"))
         sums[each.required("field", str)] = DiffSum(before, after, each.required("unreadable", int))
-    return [DiffTotals({kind: totals.required(kind, int) for kind in get_args(ChangeKind)}, sums)]
+    currencies = frozenset(map(str, totals.required("currencies", list)))
+    return [DiffTotals({kind: totals.required(kind, int) for kind in get_args(ChangeKind)}, sums, currencies)]

@@ -2,6 +2,7 @@ package io.blockdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
@@ -136,5 +137,13 @@ class DiffCommandTest {
         run("get expired -t books --at 2 --since-expired");
         run(2, "get expired -t books --at 2 --since-expired --verified");
         run(2, "find books --since-expired");
+    }
+
+    @Test
+    void aSumWarnsOfMixedCurrencies() {
+        run("put eur {\"n\":1,\"currency\":\"EUR\"}");
+        assertEquals("", run("diff --sum n").err());
+        run("put usd {\"n\":1,\"currency\":\"USD\"}");
+        assertTrue(run("diff --sum n").err().contains("currencies EUR, USD"));
     }
 }

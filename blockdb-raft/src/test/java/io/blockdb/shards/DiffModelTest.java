@@ -227,7 +227,8 @@ class DiffModelTest {
                         "n",
                         sum(rows.stream().map(Expected::before)),
                         sum(rows.stream().map(Expected::after)),
-                        unreadable)));
+                        unreadable)),
+                List.of());
     }
 
     private BigDecimal sum(Stream<Stored> values) {

@@ -13,11 +13,20 @@ import java.util.stream.Stream;
  *
  * @param counts how many records there are of each {@link RecordChange#kind}, in the order of the constants
  * @param sums one for each field that was asked for
+ * @param currencies the first five of the alphabet that the added values name. With several, a sum may have added euros to dollars
  */
-public record DiffTotals(List<Long> counts, List<Sum> sums) {
+public record DiffTotals(List<Long> counts, List<Sum> sums, List<String> currencies) {
+    private static final int CURRENCIES_MAX = 5;
+
     /** The totals of no records. */
     public static final DiffTotals NONE =
-            new DiffTotals(Collections.nCopies(RecordChange.Kind.values().length, 0L), List.of());
+            new DiffTotals(Collections.nCopies(RecordChange.Kind.values().length, 0L), List.of(), List.of());
+
+    /** Keeps each of the first currencies once. */
+    public DiffTotals {
+        currencies =
+                currencies.stream().distinct().sorted().limit(CURRENCIES_MAX).toList();
+    }
 
     /**
      * The exact sum of a field over the changed records.
@@ -46,6 +55,7 @@ public record DiffTotals(List<Long> counts, List<Sum> sums) {
                 Arrays.stream(RecordChange.Kind.values())
                         .map(kind -> count(kind) + other.count(kind))
                         .toList(),
-                List.copyOf(all.values()));
+                List.copyOf(all.values()),
+                Stream.concat(currencies.stream(), other.currencies.stream()).toList());
     }
 }

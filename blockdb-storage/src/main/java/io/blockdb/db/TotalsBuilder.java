@@ -74,7 +74,11 @@ public final class TotalsBuilder {
                 Arrays.stream(RecordChange.Kind.values())
                         .map(kind -> counts.getOrDefault(kind, 0L))
                         .toList(),
-                all);
+                all,
+                Stream.concat(first.groups().stream(), second.groups().stream())
+                        .flatMap(group -> group.currencies().values().stream())
+                        .flatMap(List::stream)
+                        .toList());
     }
 
     private static BigDecimal sum(Hits side, String column) {

@@ -226,6 +226,11 @@ final class DiffPrinter {
             }
         }
         session.out().flush();
+        if (totals.currencies().size() > 1) {
+            session.messages()
+                    .warning("the sums may mix the currencies " + Text.printable(String.join(", ", totals.currencies()))
+                            + ": choose one with --where");
+        }
         return !counts.isEmpty();
     }
 

@@ -100,7 +100,8 @@ public final class DiffCalls {
                                 sum.text("field"),
                                 new BigDecimal(sum.text("before")),
                                 new BigDecimal(sum.text("after")),
-                                sum.count("unreadable"))));
+                                sum.count("unreadable"))),
+                totals.items("currencies", String.class));
     }
 
     private RecordChange change(ResponseFields row) throws IOException, MalformedException {

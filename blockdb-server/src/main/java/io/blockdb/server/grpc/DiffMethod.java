@@ -114,6 +114,7 @@ record DiffMethod(RequestLimits requests) {
                 left--;
             }
             if (query.output() == DiffQuery.Content.TOTALS && query.position() == null) {
+                answer.addAllCurrencies(totals.currencies());
                 List.of(RecordChange.Kind.values())
                         .forEach(kind -> answer.putCounts(kind.toString(), totals.count(kind)));
                 totals.sums()

@@ -40,6 +40,11 @@ public record DiffJson(JsonGenerator json, DiffQuery query, DiffResult result, J
         for (RecordChange.Kind kind : RecordChange.Kind.values()) {
             json.writeNumberField(kind.toString(), totals.count(kind));
         }
+        json.writeArrayFieldStart("currencies");
+        for (String currency : totals.currencies()) {
+            json.writeString(currency);
+        }
+        json.writeEndArray();
         json.writeArrayFieldStart("sums");
         for (DiffTotals.Sum sum : totals.sums()) {
             json.writeStartObject();

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
+  keysOf,
   marks,
   mustBeAccessible,
   PLAIN_HOST,
@@ -46,6 +47,15 @@ test("an auditor finds the late change and the deleted invoice without a key, an
   await mustBeAccessible(page, "the changes");
   await press(page, (await changedKeys(page))[0]);
   const invoice = await savedEvidence(page);
+
+  for (const order of ["", "&descending=yes"]) {
+    await visit(page, `table?table=invoices&prefix=cobalt/2026-06/D&at=2026-06-10${order}`);
+    assert.deepEqual(
+      [await keysOf(page), await marks(page)],
+      [["cobalt/2026-06/DRAFT-1"], "proved"],
+      "it has expired since",
+    );
+  }
 
   assert.equal(await verdictOf(page, invoice), "outcome valid");
   assert.match(await textOf(page), /7350\.00.* 2026-05-06 .* Deleted by jonas/);

@@ -94,6 +94,7 @@ abstract class ConformanceContract {
                         Program.PLAYWRIGHT.require(),
                         "../clients/js/conformance/console.js",
                         Program.CHROMIUM.require()),
+                Scenario.all(world).stream().map(one -> one.sinceExpired(world)).toList(),
                 6);
     }
 
@@ -107,10 +108,14 @@ abstract class ConformanceContract {
     }
 
     private void face(Driver verifier, int sample) throws Exception {
+        face(verifier, Scenario.all(world), sample);
+    }
+
+    private void face(Driver verifier, List<Scenario> scenarios, int sample) throws Exception {
         Random random = Seed.random();
         List<String> findings = new ArrayList<>();
         try (Driver driver = verifier) {
-            for (Scenario scenario : Scenario.all(world)) {
+            for (Scenario scenario : scenarios) {
                 if (driver.offers(scenario)
                         && SCENARIOS.matcher(scenario.name()).find()) {
                     findings.addAll(

@@ -184,6 +184,7 @@ final class Judge {
                 .filter(fact -> anyTime || (question.isADiff() ? !fact.early() || world.hasShards() : fact.early()))
                 .filter(fact -> history
                         || question.isADiff()
+                        || (fact.hasExpired() && scenario.truth().contains(fact.key()))
                         || !(fact.hasExpired() || fact.amount().equals("deleted")))
                 .sorted(Comparator.comparing(Fact::key))
                 .iterator();

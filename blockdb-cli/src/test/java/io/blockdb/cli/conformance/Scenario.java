@@ -49,6 +49,13 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
         return asker == Asker.WITHOUT_KEYS || asker == Asker.WITHOUT_CHECKPOINT;
     }
 
+    /** The same for a verifier whose view of a time has the entries that have expired since. */
+    Scenario sinceExpired(World world) {
+        String whole = truth.replace("acme/4=404", "acme/4=404 acme/5=500").replace("sum=1494", "sum=1994");
+        boolean differs = question.isAtATime() && world.expiresAfterTheTime();
+        return differs ? new Scenario(name, question, asker, whole, exit) : this;
+    }
+
     static List<Scenario> all(World world) {
         List<Scenario> all = new ArrayList<>();
         for (boolean proved : new boolean[] {false, true}) {

@@ -89,6 +89,7 @@ final class World implements AutoCloseable {
     private List<String> floor;
     private String height;
     private String time;
+    private boolean expiresAfterTheTime;
 
     World(Path root) {
         this.root = root;
@@ -203,6 +204,8 @@ final class World implements AutoCloseable {
         JsonNode moment = put(site, Map.of("acme/2", 900, "acme/9", 90));
         if (site == truth) {
             time = timeOf(moment);
+            JsonNode expiry = site.get("history/acme%2F5?table=" + ACCOUNTS).at("/revisions/0/expires_at");
+            expiresAfterTheTime = expiry.asLong() > ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse(time));
             JsonNode state = site.get("scan?table=" + ACCOUNTS + "&at=" + time);
             height = state.path("cut").asText(state.path("height").asText());
             otherMoments.addAll(List.of("at=" + timeOf(earlier), "at=" + time, "at=" + height));
@@ -287,6 +290,11 @@ final class World implements AutoCloseable {
     /** The height or the cut that questions about the past name. */
     String height() {
         return height;
+    }
+
+    /** Whether the key that has expired was still there at {@link #time}. */
+    boolean expiresAfterTheTime() {
+        return expiresAfterTheTime;
     }
 
     /** The time of the same moment. */

@@ -2,6 +2,7 @@
 
 import { compare, toBase64 } from "./client/codec.js";
 import { search, Verdict } from "./client/index.js";
+import { parseAt } from "./client/moment.js";
 import { Check, serversWord } from "./marks.js";
 import { checkedOf, checkList, completenessOf, Pager, unproved, withProofs } from "./proofs.js";
 import { searchOf, split } from "./query.js";
@@ -182,7 +183,7 @@ export class Listing {
 
   /** Counts in the background. The list is of use without the number, so a failure only leaves it incomplete. */
   async #countOnServer() {
-    const { table, at, signal } = this.#asked(0);
+    const { table, at, sinceExpired, signal } = this.#asked(0);
     const { where } = this.#search;
     const asked = { table, where, prefix: this.#query.prefix || undefined, count: true };
     const total = { count: 0, more: true, busy: true };
@@ -190,7 +191,7 @@ export class Listing {
     /** @type {{count: number, cursor: string | null} | undefined} */
     let part;
     for (let i = 0; i === 0 || (part?.cursor && i < COUNT_PAGES_MAX); i++) {
-      const query = { ...asked, ...(part?.cursor ? { cursor: part.cursor } : { at }) };
+      const query = { ...asked, ...(part?.cursor ? { cursor: part.cursor } : { at, since_expired: sinceExpired }) };
       /** @type {Promise<typeof part>} */
       const answer = this.#source.db.request(where ? "find" : "scan", { query, signal });
       part = await answer.catch(() => undefined);
@@ -234,7 +235,8 @@ export class Listing {
   #asked(pageSize) {
     const [table, at, { signal }] = [this.#table.name, this.#query.at || undefined, this.#page];
     const checked = this.#source.problem === undefined ? { verdict: this.#verdict } : { authors: true };
-    return { table, at, pageSize, signal, ...checked };
+    const sinceExpired = parseAt(at).micros !== undefined || undefined;
+    return { table, at, sinceExpired, pageSize, signal, ...checked };
   }
 
   /** The client that proves that nothing is missing, if it can for this list. */
@@ -278,19 +280,19 @@ export class Listing {
    * @param {number} pageSize
    */
   async *#provedBackwards(states, pageSize) {
-    let { table, at, signal } = this.#asked(pageSize);
+    let { table, at, sinceExpired, signal } = this.#asked(pageSize);
     const { from, to: end } = boundsOf(this.#query.prefix);
     for (let to = end, more = true; more; ) {
       const hints = new Pager(
-        this.#page.db.scan({ table, at, from, to, reverse: true, pageSize: pageSize + 1, signal }),
+        this.#page.db.scan({ table, at, sinceExpired, from, to, reverse: true, pageSize: pageSize + 1, signal }),
       );
       const edge = (await hints.take(pageSize, async ({ key }) => key.slice(0, BOUND_BYTES_MAX))).at(-1);
       more = hints.more && !!edge && (!from || compare(from, edge) < 0) && (!to || compare(edge, to) < 0);
       const portion = states.scan({ ...this.#asked(LOADED_AT_ONCE), at, from: more ? edge : from, to });
       const entries = await everything(portion, SEARCHED_MAX, "List them forwards.");
       yield* entries.sort((one, other) => compare(other.key, one.key));
-      // All portions show the state of the first one.
-      [to, at] = [edge, [...this.#verdict.heights.values()].join(".")];
+      // All portions show the state of the first one. A past time names one state by itself.
+      [to, at] = [edge, sinceExpired ? at : [...this.#verdict.heights.values()].join(".")];
     }
   }
 
@@ -342,8 +344,8 @@ export class Listing {
 
   /** @param {number} count of records with the prefix, at most one page */
   async #hasMoreThan(count) {
-    const { table, at, signal } = this.#asked(count);
-    const query = { table, at, prefix: this.#query.prefix, limit: count, keys_only: true };
+    const { table, at, sinceExpired, signal } = this.#asked(count);
+    const query = { table, at, since_expired: sinceExpired, prefix: this.#query.prefix, limit: count, keys_only: true };
     return (
       /** @type {{cursor: string | null}} */ (await this.#page.db.request("scan", { query, signal })).cursor !== null
     );
@@ -355,10 +357,11 @@ export class Listing {
     if (this.#query.prefix || !(groupBy || sum)) {
       return;
     }
-    const { table, at, pageSize, signal } = this.#asked(LOADED_AT_ONCE);
+    const { table, at, sinceExpired, pageSize, signal } = this.#asked(LOADED_AT_ONCE);
     const asked = {
       table,
       at,
+      sinceExpired,
       pageSize,
       signal,
       where,

@@ -260,11 +260,11 @@ function pastNotice(table, query) {
   }
   const micros = Number(exact);
   const when = heights
-    ? `after block ${at}`
+    ? `after block ${at}, without records that have expired since`
     : at.length > 10
       ? `on ${timeOf(micros)}`
       : `at the end of ${dayOf(micros)}`;
-  const text = html`This is the table as it was ${when}, without records that have expired since.
+  const text = html`This is the table as it was ${when}.
     <a href=${address("table", paramsOf(table, { ...query, at: "" }))}>Show the present</a>`;
   return notice("info", text, "clock");
 }

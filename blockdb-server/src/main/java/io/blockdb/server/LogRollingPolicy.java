@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
@@ -29,6 +30,14 @@ final class LogRollingPolicy implements RollingPolicy {
         this.count = count;
     }
 
+    /** Whoever logs meanwhile waits for the compression. */
+    private static final class FastGzipStream extends GZIPOutputStream {
+        FastGzipStream(OutputStream out) throws IOException {
+            super(out, 64 << 10);
+            def.setLevel(Deflater.BEST_SPEED);
+        }
+    }
+
     private Path kept(int number) {
         return file.resolveSibling(file.getFileName() + "." + number + ".gz");
     }
@@ -43,7 +52,7 @@ final class LogRollingPolicy implements RollingPolicy {
                     Files.move(kept(number), kept(number + 1));
                 }
             }
-            try (OutputStream packed = new GZIPOutputStream(Files.newOutputStream(kept(1)))) {
+            try (OutputStream packed = new FastGzipStream(Files.newOutputStream(kept(1)))) {
                 Files.copy(file, packed);
             }
             Files.delete(file);

@@ -11,6 +11,7 @@ import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
+import ch.qos.logback.core.spi.BasicSequenceNumberGenerator;
 import ch.qos.logback.core.status.Status;
 import ch.qos.logback.core.util.Duration;
 import ch.qos.logback.core.util.FileSize;
@@ -38,9 +39,13 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 final class ServerLogging {
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(ServerLogging.class);
 
+    private static final String PREFIX = "%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z', UTC} %-5level [%thread] %logger{36} - ";
+
     /** Messages may contain client input. It must not look like a separate log line or control a terminal. */
-    private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z', UTC} %-5level [%thread] %logger{36} -"
-            + " %replace(%replace(%msg){'\\r?\\n', ' | '}){'\\p{Cntrl}', '?'}%n%ex";
+    private static final String PATTERN = PREFIX + "%replace(%replace(%msg){'\\r?\\n', ' | '}){'\\p{Cntrl}', '?'}%n%ex";
+
+    /** The audit trail escapes its input itself. */
+    private static final String AUDIT_PATTERN = PREFIX + "%msg%n";
 
     /** Libraries whose info messages interest nobody else. */
     private static final List<String> TALKATIVE =
@@ -84,11 +89,10 @@ final class ServerLogging {
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
         Path file = config.get(LoggingSettings.FILE).orElse(null);
-        context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)
-                .addAppender(started(context, config, file, "logging.file"));
+        context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(started(context, config, file));
         if (auditFile != null) {
             Logger audit = context.getLogger(AuditTrail.LOGGER);
-            audit.addAppender(started(context, config, auditFile, "auth.audit_file"));
+            audit.addAppender(auditAppender(context, config, auditFile.toAbsolutePath()));
             audit.setAdditive(false);
         }
         ServerLogging logs = new ServerLogging(context, auditFile != null);
@@ -96,15 +100,30 @@ final class ServerLogging {
         return logs;
     }
 
+    private static AuditFileAppender auditAppender(LoggerContext context, ServerConfig config, Path file)
+            throws IOException {
+        context.setSequenceNumberGenerator(new BasicSequenceNumberGenerator());
+        try {
+            Files.createDirectories(file.resolveSibling(""));
+            return new AuditFileAppender(
+                    file,
+                    config.get(LoggingSettings.FILE_SIZE),
+                    config.get(LoggingSettings.FILES_KEPT),
+                    encoder(context, config.get(LoggingSettings.FORMAT), true));
+        } catch (IOException e) {
+            throw new IOException("auth.audit_file: " + file + " cannot be written: " + e.getMessage(), e);
+        }
+    }
+
     private static OutputStreamAppender<ILoggingEvent> started(
-            LoggerContext context, ServerConfig config, @Nullable Path file, String setting) throws IOException {
+            LoggerContext context, ServerConfig config, @Nullable Path file) throws IOException {
         OutputStreamAppender<ILoggingEvent> appender =
                 file == null ? console(context) : file(context, file.toAbsolutePath(), config);
         appender.setContext(context);
-        appender.setEncoder(encoder(context, config.get(LoggingSettings.FORMAT)));
+        appender.setEncoder(encoder(context, config.get(LoggingSettings.FORMAT), false));
         appender.start();
         if (!appender.isStarted()) {
-            throw new IOException(setting + ": " + file + " cannot be written" + cause(context));
+            throw new IOException("logging.file: " + file + " cannot be written" + cause(context));
         }
         return appender;
     }
@@ -136,11 +155,12 @@ final class ServerLogging {
         return appender;
     }
 
-    private static Encoder<ILoggingEvent> encoder(LoggerContext context, LogFormat format) {
+    /** A line of the audit trail in JSON has a number, so that it has a key of its own in a second ledger. */
+    private static Encoder<ILoggingEvent> encoder(LoggerContext context, LogFormat format, boolean audit) {
         if (format == LogFormat.JSON) {
             JsonEncoder encoder = new JsonEncoder();
             encoder.setContext(context);
-            encoder.setWithSequenceNumber(false);
+            encoder.setWithSequenceNumber(audit);
             encoder.setWithNanoseconds(false);
             encoder.setWithContext(false);
             encoder.setWithMessage(false);
@@ -151,7 +171,7 @@ final class ServerLogging {
         }
         PatternLayoutEncoder encoder = new PatternLayoutEncoder();
         encoder.setContext(context);
-        encoder.setPattern(PATTERN);
+        encoder.setPattern(audit ? AUDIT_PATTERN : PATTERN);
         encoder.start();
         return encoder;
     }
@@ -172,6 +192,7 @@ final class ServerLogging {
         REPETITIVE.forEach(name -> own.put(name, silent));
         if (auditsApart) {
             own.put(AuditTrail.LOGGER, Level.INFO);
+            own.put(AuditTrail.READS_LOGGER, Level.INFO);
         }
         // A library that logs secrets must not inherit a low level even for a moment, so the root comes last.
         own.forEach((name, level) -> context.getLogger(name).setLevel(level));
@@ -189,7 +210,7 @@ final class ServerLogging {
                 LOG.warn(
                         "{} stays at info: at lower levels it logs what clients send, including tokens and passwords",
                         named.getKey());
-            } else {
+            } else if (!named.getKey().equals(AuditTrail.READS_LOGGER)) {
                 context.getLogger(named.getKey()).setLevel(asked);
             }
         }

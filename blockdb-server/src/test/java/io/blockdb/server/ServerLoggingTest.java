@@ -1,5 +1,6 @@
 package io.blockdb.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,15 +10,19 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.util.ContextInitializer;
 import io.blockdb.server.config.LoggingSettings;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.http.RunningServer;
+import io.blockdb.server.http.ShardedServers;
 import io.blockdb.server.security.AuditTrail;
 import io.blockdb.server.security.RequestMetadata;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +79,57 @@ class ServerLoggingTest {
                                         + " reason=\"may not\""),
                 refused.get(0));
         assertEquals(1, lines().size());
+    }
+
+    @Test
+    void aReadIsRefusedWhileItCannotBeRecorded() throws Exception {
+        Path audit = temp.resolve("trail/audit.log");
+        ServerLogging logs =
+                ServerLogging.start(settings(Map.of("logging.level", "error,io.blockdb.audit.reads=off")), audit);
+        try (RunningServer server = new RunningServer(
+                temp.resolve("db"), Map.of("auth.audit_reads", "t", "auth.audit_file", audit.toString()))) {
+            String get = "/api/v1/get/a%20b%0A?table=t";
+            server.post("/api/v1/put", "{\"table\":\"t\",\"key\":\"a b\\n\",\"value\":\"v\"}");
+            assertEquals(200, server.get(get).status());
+            assertEquals(404, server.get("/api/v1/get/other").status());
+            assertTrue(Files.readString(audit).matches(".* how=get table=t key=a%20b%0A\n"), Files.readString(audit));
+
+            // The next line must open the file again, and cannot.
+            ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(AuditTrail.LOGGER))
+                    .iteratorForAppenders()
+                    .next()
+                    .stop();
+            Files.writeString(audit, "half a line");
+            Path away = Files.move(audit.getParent(), temp.resolve("away"));
+            assertEquals(503, server.get(get).status());
+            assertEquals("degraded", server.get("/health").field("status"));
+            assertEquals(404, server.get("/api/v1/get/other").status());
+
+            Files.move(away, audit.getParent());
+            assertEquals(200, server.get(get).status());
+            ShardedServers.await(
+                    "it is healthy", () -> server.get("/health").field("status").equals("healthy"));
+            assertEquals("half a line", Files.readAllLines(audit).get(0));
+        }
+        logs.stop();
+    }
+
+    @Test
+    void theAuditTrailLosesNoLineWhenItBeginsANewFile() throws Exception {
+        Path audit = temp.resolve("audit.log");
+        ServerLogging logs = ServerLogging.start(settings(Map.of("logging.file_size", "1MB")), audit);
+        for (int i = 0; i < 1500; i++) {
+            LoggerFactory.getLogger(AuditTrail.READS_LOGGER).info("x".repeat(1000));
+        }
+        logs.stop();
+
+        try (InputStream older = new GZIPInputStream(Files.newInputStream(temp.resolve("audit.log.1.gz")))) {
+            assertEquals(
+                    1500,
+                    (new String(older.readAllBytes(), UTF_8) + Files.readString(audit))
+                            .lines()
+                            .count());
+        }
     }
 
     /** Members report elections and changes of the members themselves. */

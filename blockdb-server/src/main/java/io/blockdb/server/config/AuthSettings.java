@@ -2,18 +2,24 @@ package io.blockdb.server.config;
 
 import static io.blockdb.settings.SettingTypes.PATH_OR_NONE;
 import static io.blockdb.settings.SettingTypes.TRUE_OR_FALSE;
+import static io.blockdb.settings.SettingTypes.list;
 import static io.blockdb.settings.SettingTypes.time;
 import static io.blockdb.settings.SettingTypes.whole;
 
+import io.blockdb.base.TableName;
 import io.blockdb.settings.Setting;
 import io.blockdb.settings.SettingTable;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** The table {@code [auth]} of the settings. */
 public final class AuthSettings {
     static final SettingTable TABLE = new SettingTable("auth", "Authentication and lockout.");
+
+    /** Stands for every table in {@link #AUDIT_READS}. */
+    public static final String ALL_TABLES = "*";
 
     public static final Setting<Boolean> ENABLED = TABLE.declare("enabled", TRUE_OR_FALSE, "false")
             .help(
@@ -44,6 +50,18 @@ public final class AuthSettings {
             .help(
                     "File for the audit trail of refused requests, one line each. \"\" writes them to the log. The file is rotated",
                     "as logging.file_size and logging.files_kept say.");
+    public static final Setting<List<String>> AUDIT_READS = TABLE.declare(
+                    "audit_reads", list("names of tables, or *", AuthSettings::table), "")
+            .help("Tables whose reads are recorded in audit_file; \"*\" means all. See docs/read-log.md.");
 
     private AuthSettings() {}
+
+    private static Optional<String> table(String name) {
+        try {
+            return Optional.of(
+                    name.equals(ALL_TABLES) ? name : TableName.of(name).toString());
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
 }

@@ -48,6 +48,10 @@ final class ConfigConstraints {
             Setting<?> given = url ? AnchorSettings.STAMP_URL : AnchorSettings.STAMP_CA;
             add(values, errors, given, "needs anchors." + (url ? "stamp_ca" : "stamp_url") + " as well");
         }
+        if (!values.get(AuthSettings.AUDIT_READS).isEmpty()
+                && values.get(AuthSettings.AUDIT_FILE).isEmpty()) {
+            add(values, errors, AuthSettings.AUDIT_READS, "needs auth.audit_file as well");
+        }
         raftPort(values, errors);
         memberCertificate(values, errors);
         witnesses(values, errors);

@@ -1,6 +1,7 @@
 package io.blockdb.server.feed;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.KeyRange;
 import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.ForbiddenException;
 import java.io.IOException;
@@ -23,7 +24,7 @@ public interface FeedRights {
     }
 
     /**
-     * The rights of a caller.
+     * The rights of a caller who begins to watch.
      *
      * @param values whether it wants values
      * @throws ForbiddenException if it may see nothing of the one table that it watches
@@ -32,6 +33,13 @@ public interface FeedRights {
         TableName only = selection.table();
         if (only != null && !guard.caller().mayAudit()) {
             guard.caller().requireRead(only);
+        }
+        byte[] key = selection.key();
+        byte[] prefix = selection.prefix();
+        if (only != null && key != null) {
+            guard.logRead("watch", only, key);
+        } else {
+            guard.logRead("watch", only, prefix == null ? KeyRange.all() : KeyRange.prefix(prefix));
         }
         return new CallerFeedRights(guard, only, values);
     }

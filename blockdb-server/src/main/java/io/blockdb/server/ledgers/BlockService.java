@@ -107,6 +107,9 @@ public final class BlockService {
                 StoredValue stored = values && leaf.kind() == EntryLeaf.KIND_PUT && caller.mayRead(leaf.table())
                         ? block.value(i)
                         : null;
+                if (stored != null) {
+                    target.guard().logRead("block", leaf.table(), leaf.key());
+                }
                 entries.add(
                         stored == null || stored.isErased()
                                 ? new Leaf(block.leafBytes(i), leaf, stored != null, null, new byte[0])

@@ -2,6 +2,7 @@ package io.blockdb.server.ledgers;
 
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.base.Hash;
+import io.blockdb.db.KeyRange;
 import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceRights;
 import io.blockdb.evidence.EvidenceSelection;
@@ -68,6 +69,11 @@ public final class EvidenceFiles {
      */
     public byte[] make(AccessGuard guard, EvidenceSelection selection, boolean complete) throws IOException {
         EvidenceRights rights = visibility(guard.now(), selection);
+        if (selection.oneKey()) {
+            guard.logRead("evidence", selection.table(), selection.key());
+        } else {
+            guard.logRead("evidence", selection.table(), KeyRange.prefix(selection.key()));
+        }
         EvidencePage page = EvidencePage.current();
         String hash = page.hash().toString();
         long made = node.database().snapshot().timeMicros();

@@ -6,6 +6,7 @@ import io.blockdb.db.BackupReport;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.CopyProgress;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
@@ -113,6 +114,7 @@ public final class MaintenanceService {
                 String unused = target.guard().confirmAdmin();
             }
             Path directory = directory(name.toString());
+            target.guard().logRead("backup", null, KeyRange.all());
             if (!running.compareAndSet(false, true)) {
                 throw new RunningException("backup");
             }

@@ -2,6 +2,7 @@ package io.blockdb.server.ledgers;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
@@ -101,7 +102,7 @@ public final class ProofService {
         Receipt receipt = of(target, prover -> Optional.ofNullable(prover.receipt(table, key, sequence, cosigned)))
                 .orElse(null);
         if (receipt != null) {
-            return shown(isHere(target) ? target.guard().now() : reader(target), receipt);
+            return shown(target, isHere(target) ? target.guard().now() : reader(target), receipt);
         }
         if (erasure) {
             target.guard().now().requireAudit();
@@ -112,7 +113,7 @@ public final class ProofService {
     /** The receipt of the entry with a sequence. */
     public Receipt receipt(LedgerTarget target, long sequence, boolean cosigned) throws IOException {
         Receipt receipt = of(target, prover -> prover.receiptAt(sequence, cosigned));
-        return shown(reader(target), receipt);
+        return shown(target, reader(target), receipt);
     }
 
     /**
@@ -122,6 +123,12 @@ public final class ProofService {
      */
     public StateProof state(LedgerTarget target, StateRequest request, Runnable beforeReading) throws IOException {
         boolean unused = seesValue(target.guard().now(), request.table());
+        switch (request.kind()) {
+            case KEY, HISTORY -> target.guard().logRead("proof", request.table(), request.key());
+            case PREFIX -> target.guard().logRead("proof", request.table(), KeyRange.prefix(request.key()));
+            case RANGE ->
+                target.guard().logRead("proof", request.table(), KeyRange.between(request.key(), request.end()));
+        }
         boolean here = isHere(target);
         if (!here) {
             beforeReading.run();
@@ -152,9 +159,10 @@ public final class ProofService {
     }
 
     /** A reader gets the system entries about its tables with their values, but not the reason of an erasure. */
-    private static Receipt shown(Caller caller, Receipt receipt) throws IOException {
+    private static Receipt shown(LedgerTarget target, Caller caller, Receipt receipt) throws IOException {
         TableName table = TableName.of(receipt.table());
         requireReceipt(caller, table, receipt.key(), receipt.value());
+        target.guard().logRead("receipt", table, receipt.key());
         boolean open = table.isSystem() && !table.isWithheld() && !table.equals(ReceiptRights.ERASURES);
         return open || caller.mayRead(table) ? receipt : receipt.withheld();
     }

@@ -1,6 +1,8 @@
 package io.blockdb.server.security;
 
+import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
+import io.blockdb.db.KeyRange;
 import io.blockdb.server.node.Node;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.LocalStore;
@@ -9,6 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rights of one caller while it is served. A caller is admitted once, but its request may wait: for its body, for a
@@ -130,6 +133,20 @@ public final class AccessGuard {
 
     Executor threads() {
         return threads;
+    }
+
+    /** Records in the {@link ReadLog} that the caller reads a key. Call it after the check of the right, and before the answer. */
+    public void logRead(String how, TableName table, byte[] key) {
+        authenticator.reads().record(facts, caller(), how, table, key, KeyRange.all());
+    }
+
+    /**
+     * The same for a range.
+     *
+     * @param table null if the read may reach any table
+     */
+    public void logRead(String how, @Nullable TableName table, KeyRange range) {
+        authenticator.reads().record(facts, caller(), how, table, null, range);
     }
 
     /** Records a change in the audit trail. */

@@ -15,6 +15,9 @@ public final class AuditTrail {
     /** The name of the logger. */
     public static final String LOGGER = "io.blockdb.audit";
 
+    /** The name of the logger below it that records reads. */
+    public static final String READS_LOGGER = LOGGER + ".reads";
+
     private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
     private static final int PATH_LENGTH_MAX = 200;
 
@@ -30,7 +33,7 @@ public final class AuditTrail {
                 name(who),
                 facts.source(),
                 facts.id(),
-                facts.method(),
+                shown(facts.method()),
                 shown(facts.path()),
                 shown(why));
     }
@@ -49,7 +52,7 @@ public final class AuditTrail {
                 shown(what));
     }
 
-    private static String name(String who) {
+    static String name(String who) {
         return who.isEmpty() ? "-" : who;
     }
 

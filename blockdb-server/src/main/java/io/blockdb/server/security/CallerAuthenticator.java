@@ -61,6 +61,7 @@ public final class CallerAuthenticator {
     private final Lockout names;
     private final VerifiedPasswordCache verified = new VerifiedPasswordCache();
     private final Semaphore hashing;
+    private final ReadLog reads;
     private final @Nullable SingleSignOn signOn;
     private final AuditTrail trail = new AuditTrail();
 
@@ -90,13 +91,15 @@ public final class CallerAuthenticator {
         this.sources = new Lockout(SOURCE_FACTOR * failures, first, longest, fading);
         this.names = new Lockout(PRINCIPAL_FACTOR * failures, first, longest, fading);
         this.hashing = new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+        this.reads = new ReadLog(config.get(AuthSettings.AUDIT_READS));
         this.signOn = config.get(OidcSettings.ISSUER)
                 .map(issuer -> new SingleSignOn(issuer, config, clock, calendar))
                 .orElse(null);
     }
 
-    /** Begins to fetch the keys of the sign-on provider, if there is one. */
+    /** Starts the duties of single sign-on and of the log of reads, as far as these are switched on. */
     public void start(Duties duties) {
+        reads.start(duties);
         if (signOn != null) {
             signOn.start(duties);
         }
@@ -139,6 +142,10 @@ public final class CallerAuthenticator {
     /** PBKDF2 iterations for new passwords. */
     public int passwordRounds() {
         return config.get(AuthSettings.PASSWORD_ROUNDS);
+    }
+
+    ReadLog reads() {
+        return reads;
     }
 
     /** The audit trail. */

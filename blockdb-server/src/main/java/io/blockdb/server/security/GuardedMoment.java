@@ -3,6 +3,7 @@ package io.blockdb.server.security;
 import io.blockdb.base.TableName;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param caller with the rights that held when the moment was fixed
  */
-record GuardedMoment(Moment moment, Caller caller) implements Moment {
+record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements Moment {
     private static final TableName HOLDS = TableName.of("_holds");
 
     private static boolean mayName(Caller caller, String author) {
@@ -91,6 +92,7 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
     @Override
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         caller.requireRead(table);
+        guard.logRead("get", table, key);
         Entry entry = moment.get(table, key, detail);
         return entry == null ? null : shown(entry, caller);
     }
@@ -98,6 +100,7 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
     @Override
     public ScanCursor scan(StoreScan scan) throws IOException {
         caller.requireRead(scan.table());
+        guard.logRead("scan", scan.table(), scan.range());
         ScanCursor entries = moment.scan(scan);
         return scan.detail().has(EntryDetail.AUTHOR) ? shown(entries, () -> caller) : entries;
     }
@@ -105,6 +108,7 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
     @Override
     public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
         caller.requireRead(query.table());
+        guard.logRead("find", query.table(), KeyRange.all());
         SearchResultPage found = moment.find(query, detail, goingOn);
         List<SearchResultPage.Hit> hits = found.hits().stream()
                 .map(hit -> new SearchResultPage.Hit(
@@ -120,6 +124,7 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
     @Override
     public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
         caller.requireRead(table);
+        guard.logRead("history", table, key);
         History page = moment.history(table, key, from, countMax, bytesMax);
         return new History(
                 page.revisions().stream().map(entry -> shown(entry, caller)).toList(), page.next());
@@ -154,6 +159,7 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
                 || !query.sum().isEmpty()) {
             caller.requireRead(query.table());
         }
+        guard.logRead("diff", query.table(), query.range());
         boolean withoutValues = query.output() == DiffQuery.Content.VALUES && !caller.mayRead(query.table());
         return moment.diff(from, withoutValues ? query.keysOnly() : query, named.and(id -> mayName(caller, id)));
     }

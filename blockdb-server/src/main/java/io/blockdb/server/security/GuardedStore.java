@@ -215,7 +215,7 @@ public final class GuardedStore implements HostedStore {
                 fixed,
                 guard.threads(),
                 () -> guard.current(at.consistency(), at.maxLagMillis())
-                        .thenApply(caller -> new GuardedMoment(fixed.join(), caller)));
+                        .thenApply(caller -> new GuardedMoment(fixed.join(), caller, guard)));
     }
 
     @Override

@@ -84,6 +84,7 @@ public final class GuardedTx implements Tx {
     @Override
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         beforeRead(table);
+        guard.logRead("get", table, key);
         Entry entry = transaction.get(table, key, detail);
         Caller caller = afterRead(table);
         return entry == null ? null : GuardedMoment.shown(entry, caller);
@@ -93,6 +94,7 @@ public final class GuardedTx implements Tx {
     @Override
     public ScanCursor scan(TableName table, KeyRange range, EntryDetail detail) throws IOException {
         beforeRead(table);
+        guard.logRead("scan", table, range);
         ScanCursor entries = transaction.scan(table, range, detail);
         try {
             Caller unused = afterRead(table);

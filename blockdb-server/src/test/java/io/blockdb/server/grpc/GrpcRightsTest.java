@@ -27,6 +27,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.server.grpc.GrpcClient.Exchange;
 import io.blockdb.server.http.TrialServer;
 import io.blockdb.server.security.AuditTrail;
+import io.blockdb.server.security.RecordedReads;
 import io.blockdb.v1.AlterTableRequest;
 import io.blockdb.v1.BlockDbProto;
 import io.blockdb.v1.Condition;
@@ -114,6 +115,7 @@ final class GrpcRightsTest {
             trail.add(event.getFormattedMessage());
         }
     };
+    private final RecordedReads reads = new RecordedReads("t");
     private TrialServer server;
     private BlockDb db;
     private GrpcClient client;
@@ -123,13 +125,13 @@ final class GrpcRightsTest {
     void start(@TempDir Path directory) throws IOException {
         server = new TrialServer(
                 directory,
-                Map.of(
+                reads.settings(Map.of(
                         "auth.enabled",
                         "true",
                         "auth.require_auth_for_reads",
                         "true",
                         "database.checkpoint_interval",
-                        "0"));
+                        "0")));
         client = new GrpcClient(server.port());
         db = server.node().database();
         db.createTable(TABLE, TablePolicy.VERSIONED, false);
@@ -226,6 +228,7 @@ final class GrpcRightsTest {
     @AfterAll
     void stop() throws IOException {
         audit().detachAppender(lines);
+        reads.close();
         client.close();
         server.close();
     }
@@ -268,7 +271,14 @@ final class GrpcRightsTest {
                 long before = db.snapshot().sequence();
                 trail.clear();
                 if (row.allowed.contains(kind)) {
+                    reads.clear();
                     String answer = answer(row, kind).toStringUtf8();
+                    reads.check(
+                            what,
+                            answer,
+                            READS.equals(row.allowed)
+                                    || (PROVES.equals(row.allowed)
+                                            && !row.method().equals("GetBundle")));
                     assertFalse(
                             !READS.contains(kind) && (answer.contains("secret") || answer.contains("c2VjcmV0")), what);
                     assertTrue(trail.stream().noneMatch(line -> line.startsWith("refused")), what);

@@ -15,6 +15,7 @@ import io.blockdb.db.Principals;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.Transaction;
 import io.blockdb.server.http.RunningServer.Answer;
+import io.blockdb.server.security.RecordedReads;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -60,6 +61,10 @@ class RightsTest {
     private static final Set<Kind> PROVES = Set.of(Kind.READER, Kind.AUDITOR, Kind.ADMIN);
     private static final Set<Kind> AUDITS = Set.of(Kind.AUDITOR, Kind.ADMIN);
     private static final Set<Kind> ADMIN = Set.of(Kind.ADMIN);
+
+    /** The routes for readers that never show a value, and so need no line in the log of reads. */
+    private static final Set<String> ONLY_KEYS =
+            Set.of("GET /api/v1/tx/{tx_id}/receipt", "GET /api/v1/ledger/batch", "GET /api/v1/ledger/moment");
 
     private static final String KEY = "{\"table\":\"t\",\"key\":\"k\"}";
     private static final String PUT = "{\"table\":\"t\",\"key\":\"k\",\"value\":\"secret\"}";
@@ -115,7 +120,11 @@ class RightsTest {
                     rows(WRITES, "POST /api/v1/import?table=t&key=id {\"id\":\"own\"}"),
                     rows(WRITES, "PUT /{table}/key/<key> {\"value\":\"secret\"}"),
                     rows(WRITES, "POST /api/v1/tx/{tx_id}/put " + PUT, "POST /api/v1/tx/{tx_id}/delete " + KEY),
-                    rows(AUDITS, "GET /api/v1/ledger/blocks", "GET /api/v1/ledger/blocks/{height}", "POST /verify"),
+                    rows(
+                            AUDITS,
+                            "GET /api/v1/ledger/blocks",
+                            "GET /api/v1/ledger/blocks/{height}?values=true",
+                            "POST /verify"),
                     rows(AUDITS, "GET /stats/duties"),
                     rows(AUDITS, "GET /api/v1/erasures", "GET /api/v1/auth/principals", "GET /api/v1/auth/tokens"),
                     rows(ADMIN, "POST /api/v1/tables", "POST /api/v1/tables/{name}", "PATCH /api/v1/tables/{name}"),
@@ -136,6 +145,7 @@ class RightsTest {
             .toList();
 
     private final Map<Kind, String> tokens = new EnumMap<>(Kind.class);
+    private final RecordedReads reads = new RecordedReads("t");
     private TrialServer server;
     private BlockDb db;
     private RunningServer http;
@@ -156,7 +166,8 @@ class RightsTest {
 
     @BeforeAll
     void start(@TempDir Path directory) throws IOException {
-        server = new TrialServer(directory, Map.of("auth.enabled", "true", "auth.password_rounds", "100000"));
+        server = new TrialServer(
+                directory, reads.settings(Map.of("auth.enabled", "true", "auth.password_rounds", "100000")));
         http = RunningServer.at(server.port());
         db = server.node().database();
         TableName table = TableName.of("t");
@@ -176,7 +187,7 @@ class RightsTest {
         }
         db.principals().remove(db.principals().named(Kind.REMOVED.name()).id(), "");
         // A bundle also has the entry before its transaction.
-        sequence = db.put(table, new byte[] {'j'}, new byte[0]).sequence();
+        sequence = db.put(table, new byte[] {'j'}, "secret".getBytes(UTF_8)).sequence();
         committed = begin(tokens.get(Kind.ADMIN));
         db.put(table, new byte[] {'j'}, new byte[0]);
         http.post("/api/v1/tx/" + committed + "/put", PUT, tokens.get(Kind.ADMIN));
@@ -188,6 +199,7 @@ class RightsTest {
 
     @AfterAll
     void stop() throws IOException {
+        reads.close();
         server.close();
     }
 
@@ -229,10 +241,11 @@ class RightsTest {
                         .replace("<key>", "k")
                         .replace("<file>", "client/index.js")
                         .replace("<index>", "000.p/1")
-                        .replace("{height}", "1")
+                        .replace("{height}", Long.toString(db.blockOf(sequence).height()))
                         .replaceAll("\\{[a-z_]+}", SOMEBODY);
                 boolean stream = route.contains("watch") || route.contains("subscribe");
                 long before = db.snapshot().sequence();
+                reads.clear();
 
                 Answer answer = http.send(
                         stream ? "HEAD" : route.substring(0, route.indexOf(' ')),
@@ -243,6 +256,9 @@ class RightsTest {
                 String what = kind + " " + route + ": " + answer;
                 if (row.allowed.contains(kind)) {
                     assertFalse(Set.of(401, 403, 500).contains(answer.status()), what);
+                    boolean mayShowValues =
+                            READS.equals(row.allowed) || (PROVES.equals(row.allowed) && !ONLY_KEYS.contains(route));
+                    reads.check(what, ALL.equals(row.allowed) ? "" : answer.body(), mayShowValues);
                 } else {
                     assertEquals(KNOWN.contains(kind) ? 403 : 401, answer.status(), what);
                     assertEquals(before, db.snapshot().sequence(), what);

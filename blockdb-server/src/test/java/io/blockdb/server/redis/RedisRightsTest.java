@@ -11,6 +11,7 @@ import io.blockdb.access.Role;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.server.security.AuditTrail;
+import io.blockdb.server.security.RecordedReads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -85,6 +86,7 @@ class RedisRightsTest {
             audit.add(line.getFormattedMessage());
         }
     };
+    private final RecordedReads reads = new RecordedReads("redis");
     private RedisFixture server;
 
     Map<String, String> settings() throws IOException {
@@ -99,7 +101,7 @@ class RedisRightsTest {
                     "admin",
                     db.principals().createToken(admin.id(), "", 0, "").text().reveal());
         }
-        Map<String, String> settings = new HashMap<>(settings());
+        Map<String, String> settings = reads.settings(settings());
         settings.put("auth.enabled", "true");
         server = RedisFixture.start(directory, settings);
         lines.start();
@@ -117,6 +119,7 @@ class RedisRightsTest {
     void stop() throws IOException {
         trail.setAdditive(true);
         trail.detachAppender(lines);
+        reads.close();
         server.close();
     }
 
@@ -209,6 +212,23 @@ class RedisRightsTest {
                     }
                 }
             }
+        }
+    }
+
+    @Test
+    void aCommandThatShowsAValueIsInTheLogOfReads() throws IOException {
+        try (RespClient client = connect("both")) {
+            for (String command : Stream.of(Need.READ, Need.WRITE, Need.READ_AND_WRITE)
+                    .flatMap(RedisRightsTest::commands)
+                    .toList()) {
+                for (String[] words : List.of(new String[] {command}, new String[] {"multi", command, "exec"})) {
+                    client.say("reset", "auth " + tokens.get("both"), "mset k secret g secret");
+                    reads.clear();
+                    reads.checkAtLeastOnce(
+                            command, client.say(words), command.startsWith("get") || command.startsWith("copy"));
+                }
+            }
+            client.say("del k g");
         }
     }
 

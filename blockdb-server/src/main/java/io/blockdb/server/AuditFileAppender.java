@@ -1,0 +1,111 @@
+package io.blockdb.server;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.rolling.RolloverFailure;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.server.security.AuditTrail;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the audit trail to its own file. Logback's appenders silently drop a line that they cannot write. This one throws
+ * if the line records a read, so that the read is refused. Any other such line goes to the server's log.
+ *
+ * <p>Threading: any thread.
+ */
+final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
+    private static final Logger LOG = LoggerFactory.getLogger(AuditFileAppender.class);
+
+    private final Path file;
+    private final long sizeMax;
+    private final LogRollingPolicy rolling;
+    private final Encoder<ILoggingEvent> encoder;
+
+    /** Null after a failure. A stream, because an interrupted thread would close a channel. */
+    @GuardedBy("this")
+    private @Nullable OutputStream out;
+
+    /** The bytes since the last attempt to begin a new file. */
+    @GuardedBy("this")
+    private long size;
+
+    /** @throws IOException if the file cannot be written */
+    AuditFileAppender(Path file, long sizeMax, int filesKept, Encoder<ILoggingEvent> encoder) throws IOException {
+        this.file = file;
+        this.sizeMax = sizeMax;
+        this.rolling = new LogRollingPolicy(file, filesKept);
+        this.encoder = encoder;
+        this.size = file.toFile().length();
+        this.out = open(file);
+    }
+
+    /** Ends a last line that a full disk has cut, so that it does not spoil the next one. */
+    private static OutputStream open(Path file) throws IOException {
+        if (file.toFile().length() > 0) {
+            try (RandomAccessFile existing = new RandomAccessFile(file.toFile(), "r");
+                    OutputStream end = new FileOutputStream(file.toFile(), true)) {
+                existing.seek(existing.length() - 1);
+                if (existing.read() != '\n') {
+                    end.write('\n');
+                }
+            }
+        }
+        return new FileOutputStream(file.toFile(), true);
+    }
+
+    /** The inherited method would catch the exception. */
+    @Override
+    public void doAppend(ILoggingEvent event) {
+        append(event);
+    }
+
+    @Override
+    protected void append(ILoggingEvent event) {
+        try {
+            write(encoder.encode(event));
+        } catch (IOException e) {
+            stop();
+            if (event.getLoggerName().equals(AuditTrail.READS_LOGGER)) {
+                throw new UncheckedIOException(e);
+            }
+            LOG.error("{} cannot be written ({}), and lacks: {}", file, e.getMessage(), event.getFormattedMessage());
+        }
+    }
+
+    private synchronized void write(byte[] line) throws IOException {
+        if (size >= sizeMax) {
+            size = 0;
+            stop();
+            try {
+                rolling.rollover();
+            } catch (RolloverFailure e) {
+                LOG.warn("{}", e.getMessage());
+            }
+        }
+        if (out == null) {
+            out = open(file);
+        }
+        out.write(line);
+        size += line.length;
+    }
+
+    /** Closes the file. A further line opens it again. */
+    @Override
+    public synchronized void stop() {
+        OutputStream closing = out;
+        try (closing) {
+            out = null;
+        } catch (IOException e) {
+            LOG.error("{} cannot be closed: {}", file, e.getMessage());
+        }
+    }
+}

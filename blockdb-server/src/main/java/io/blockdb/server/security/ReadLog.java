@@ -1,0 +1,111 @@
+package io.blockdb.server.security;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.DutyStatus;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.duty.Duties;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
+import io.blockdb.server.config.AuthSettings;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
+import java.io.UncheckedIOException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records in the audit trail who reads the tables of {@code auth.audit_reads}. A line never has a value or a condition of a
+ * search. It is written before the answer, and without it the read is refused.
+ *
+ * <p>Threading: any thread.
+ */
+final class ReadLog {
+    private static final Logger LOG = LoggerFactory.getLogger(AuditTrail.READS_LOGGER);
+    private static final int KEY_BYTES_MAX = 512;
+    private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+    private final Set<String> tables;
+    private final boolean all;
+    private volatile @Nullable String failure;
+    private final Duty duty =
+            new Duty("read_log", "recording reads", this::resume).check(DutyStatus.State.FAILING, () -> failure);
+
+    ReadLog(List<String> tables) {
+        this.tables = Set.copyOf(tables);
+        this.all = tables.contains(AuthSettings.ALL_TABLES);
+    }
+
+    void start(Duties duties) {
+        if (!tables.isEmpty()) {
+            duties.add(duty).start();
+        }
+    }
+
+    /** After a failure, finds out when the file takes lines again. */
+    private StepResult resume() {
+        LOG.info("resumed after refusing reads");
+        failure = null;
+        return StepResult.DONE;
+    }
+
+    /**
+     * @param table null if the read may reach any table
+     * @param key null if it reads the range
+     */
+    void record(
+            RequestMetadata request,
+            Caller caller,
+            String how,
+            @Nullable TableName table,
+            byte @Nullable [] key,
+            KeyRange range) {
+        if (tables.isEmpty() || !(all || table == null || tables.contains(table.toString()))) {
+            return;
+        }
+        StringBuilder line = new StringBuilder(160)
+                .append("read principal=")
+                .append(AuditTrail.name(caller.id()))
+                .append(" source=")
+                .append(request.source())
+                .append(" request=")
+                .append(request.id())
+                .append(" how=")
+                .append(how)
+                .append(" table=")
+                .append(table == null ? AuthSettings.ALL_TABLES : table);
+        append(line, " key=", key);
+        append(line, " from=", range.from());
+        append(line, " to=", range.to());
+        try {
+            LOG.info(line.toString());
+        } catch (UncheckedIOException e) {
+            String reason = "reads of auth.audit_reads are refused, because auth.audit_file cannot be written: "
+                    + e.getMessage();
+            failure = reason;
+            duty.wake();
+            throw new StoreException(ErrorCode.UNAVAILABLE, reason);
+        }
+    }
+
+    /** Escapes bytes as a URL does, so that no key can forge a field or a line. */
+    private static void append(StringBuilder line, String field, byte @Nullable [] key) {
+        if (key == null) {
+            return;
+        }
+        line.append(field);
+        for (int i = 0; i < Math.min(key.length, KEY_BYTES_MAX); i++) {
+            if (key[i] > ' ' && key[i] <= '~' && "%=\"\\".indexOf(key[i]) < 0) {
+                line.append((char) key[i]);
+            } else {
+                HEX.toHexDigits(line.append('%'), key[i]);
+            }
+        }
+        if (key.length > KEY_BYTES_MAX) {
+            line.append("%...");
+        }
+    }
+}

@@ -126,9 +126,9 @@ def test_a_transaction_is_whole_at_the_time_of_its_commit(
     pages = [proxy.pass_on(asked).body.decode() for asked in proxy.seen("/state/scan")[-2:]]
     bundle = str(db.bundle(str(commit.transaction_id))[0].receipt)
 
-    def checked(*lines: str) -> str:
+    def checked(*lines: str, at: str = f"{cut[0]}.{cut[1]}") -> str:
         (tmp_path / "proof").write_text("\n".join(lines), encoding="utf-8")
-        question = ["--key", cluster[0].keys(), "--table", name, "--at", f"{cut[0]}.{cut[1]}"]
+        question = ["--key", cluster[0].keys(), "--table", name, *(["--at", at] if at else [])]
         monkeypatch.setattr(sys, "argv", ["", "state", str(tmp_path / "proof"), *question])
         return f"{_verifier.main()} {''.join(capsys.readouterr())}"
 
@@ -138,6 +138,9 @@ def test_a_transaction_is_whole_at_the_time_of_its_commit(
         "'new'",
         "'new'",
     ]
+    named = json.dumps({"cut": f"{cut[0]}.{cut[1]}"})
+    assert checked(*pages, bundle, late, named, at="") == checked(*pages, bundle, late)
+    assert checked(*pages, bundle, late, named, at="0.0").startswith("1 REFUSED")
     assert "That every transaction is whole is the server's word" in checked(*pages)
     for receipts in ([], [str(found(db.get(home, table=name)).receipt)]):
         assert checked(*pages, bundle, *receipts).startswith("1 REFUSED: the receipt of the late entry")

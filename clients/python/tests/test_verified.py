@@ -137,6 +137,7 @@ def test_the_answer_about_another_key_is_refused_with_its_evidence(proxied: Clie
 def test_a_status_proves_no_erasure(proxied: Client, proxy: Proxy, name: str) -> None:
     proxied.put(name, "v")
     proxy.rules["/receipt"] = lambda asked: problem(410, "Erased")
-    for read in (lambda: proxied.get(name), lambda: proxied.transact(lambda tx: tx.get(name))):
-        with pytest.raises(blockdb.UnprovedError, match="claims an erasure"):
-            read()
+    with pytest.raises(blockdb.UnprovedError, match="claims an erasure"):
+        proxied.get(name)
+    with pytest.raises(blockdb.UnprovedError, match="claims an erasure"):
+        proxied.transact(lambda tx: tx.get(name))

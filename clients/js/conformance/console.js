@@ -30,6 +30,8 @@ async function show({ address, items, clears }) {
   while (document.querySelector("[aria-busy=true], [data-state=checking]")) {
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
+  // Only its dialog says why something is not checked.
+  document.querySelector("[data-state=unchecked]")?.dispatchEvent(new Event("click"));
   return /** @type {Record<string, string>} */ ({ ...localStorage });
 }
 
@@ -83,11 +85,12 @@ function read({ call, key }) {
   const rows = readers[call]();
   const [mark] = all(`${{ sum: ".totals", scan: ".records" }[call] ?? "main"} ${claim}:not(.alone)`);
   const message = text("main");
+  const why = text("dialog[open]");
   const withheld = call === "get" && rows[0]?.value === "withheld";
   const alarmed = withheld || all(".refusal, [data-state=failed]").length > 0 || /proof does not match/.test(message);
   const weak = mark?.dataset.state === "partly" && !/withheld/.test(mark.textContent);
   const unproved = weak ? ["time", "complete"] : mark?.dataset.state === "shards" ? ["transactions"] : [];
-  return { end: alarmed ? "ALARM" : mark ? "ANSWER" : "ERROR", rows, unproved, message };
+  return { end: alarmed ? "ALARM" : mark ? "ANSWER" : "ERROR", rows, unproved, message: why + message };
 }
 
 const browser = await chromium.launch({

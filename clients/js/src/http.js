@@ -198,6 +198,8 @@ export class Exchange {
         ...headers,
       },
       redirect: "manual",
+      // Otherwise a browser keeps some errors of a proxy for good, such as a 410.
+      cache: "no-store",
       signal: this.#controller.signal,
     });
   }

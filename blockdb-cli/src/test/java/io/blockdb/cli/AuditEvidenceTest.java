@@ -102,6 +102,7 @@ class AuditEvidenceTest {
                 "Block 0 is dated",
                 scene.auditBucket("--since", Instant.now().plusSeconds(1).toString()));
         assertSays(USAGE, "--since: expected", scene.auditBucket("--since", "monday"));
+        assertSays(USAGE, "is in the future", scene.auditBucket("--since", "2999-01-01"));
         assertFalse(scene.auditBucket("--max-age", "4d").done().contains("Block 0"));
         try (Stream<Path> files = Files.list(temp.resolve(".local/state/blockdb/audits"))) {
             Files.writeString(files.findAny().orElseThrow(), "last=damaged");

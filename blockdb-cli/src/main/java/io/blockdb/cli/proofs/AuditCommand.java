@@ -161,8 +161,16 @@ public final class AuditCommand extends BaseCommand {
     }
 
     private @Nullable Instant since() {
+        if (since == null) {
+            return null;
+        }
         try {
-            return since == null ? null : Instant.parse(since.contains("T") ? since : since + "T00:00:00Z");
+            Instant time = Instant.parse(since.contains("T") ? since : since + "T00:00:00Z");
+            if (time.isAfter(Instant.now().plus(AuditRules.SKEW))) {
+                throw new UsageException("--since: " + time + " is in the future, and would excuse every late anchor"
+                        + " and misdated block. Give a time that has passed");
+            }
+            return time;
         } catch (DateTimeParseException e) {
             throw new UsageException(
                     "--since: expected a time such as 2026-06-30 or 2026-06-30T12:00:00Z, found '" + since + "'");

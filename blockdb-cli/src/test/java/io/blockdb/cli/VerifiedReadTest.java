@@ -135,7 +135,23 @@ final class VerifiedReadTest {
         CliHarness.Result longer = cli.run("get", "b", "--verified");
         assertEquals(3, longer.exit(), longer.err());
         assertTrue(longer.err().contains("do not continue them"), longer.err());
+        assertTrue(longer.err().contains(".latest.conflict (now)"), longer.err());
         assertEquals("forged\n", cli.run("get", "b").done());
+    }
+
+    @Test
+    void aWriteKeepsTheEvidenceOfAnotherHistory() throws IOException {
+        Path before = temp.resolve("before");
+        copy(cli.directory(), before);
+        cli.run("put", "b", "true", "--verified");
+        replaceBy(before);
+        Path script = Files.writeString(temp.resolve("script"), "put c 3\n");
+        for (CliHarness.Result write : List.of(
+                cli.run("put", "b", "other", "--verified"), cli.run("tx", "run", script.toString(), "--verified"))) {
+            assertEquals(3, write.exit(), write.err());
+            assertTrue(write.err().contains("perhaps carried out"), write.err());
+            assertTrue(write.err().contains(".conflict (now)"), write.err());
+        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.BlockDbClientException;
 import io.blockdb.client.LedgerConflictException;
+import io.blockdb.client.OutcomeUnknownException;
 import io.blockdb.client.RefusedException;
 import io.blockdb.client.Verdict;
 import io.blockdb.client.trust.HttpProofs;
@@ -236,6 +237,19 @@ final class CheckedDatabase {
             return new IOException(ErrorReport.of(e).message(), e);
         }
         throw e;
+    }
+
+    /** The failure of a write that is not proved. If it has met another history, the evidence of that is kept. */
+    static IOException unproved(CliSession session, OutcomeUnknownException e) {
+        String text = e.getMessage();
+        if (e.getCause() instanceof LedgerConflictException conflict) {
+            try {
+                text += ". The cause is that " + describe(LedgerTrustStore.of(session.streams()), conflict);
+            } catch (IOException unsaved) {
+                text += ". The conflicting checkpoint could not be saved: " + unsaved.getMessage();
+            }
+        }
+        return new IOException(text, e);
     }
 
     private static String describe(LedgerTrustStore memory, LedgerConflictException e) throws IOException {

@@ -106,6 +106,10 @@ final class LedgerTrustStore {
     /** Saves a checkpoint that contradicts the remembered one. Returns the file. */
     Path keepEvidence(LedgerId ledger, String note) throws IOException {
         Path file = directory.resolve(ledger + ".conflict");
+        // The first one may have the remembered size, and so prove two histories. No later one replaces it.
+        if (Files.exists(file) && !lines(file).equals(note.lines().toList())) {
+            file = directory.resolve(ledger + ".latest.conflict");
+        }
         write(file, note.lines().toList());
         return file;
     }

@@ -65,7 +65,7 @@ record VerifiedTx(Tx plain, String id, CliSession session, CheckedDatabase check
         try {
             proved = check.transaction(id).orElse(null);
         } catch (OutcomeUnknownException e) {
-            throw new IOException(e.getMessage(), e);
+            throw CheckedDatabase.unproved(session, e);
         }
         if (proved == null || proved.entries().isEmpty()) {
             return CompletableFuture.completedFuture(null);

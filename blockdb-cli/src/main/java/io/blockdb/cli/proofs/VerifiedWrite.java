@@ -60,7 +60,7 @@ public final class VerifiedWrite {
         try {
             proved = check.batch(id, ledger(hint), hint.commit().existing());
         } catch (OutcomeUnknownException e) {
-            throw new IOException(e.getMessage(), e);
+            throw CheckedDatabase.unproved(session, e);
         } catch (RefusedException e) {
             throw new io.blockdb.db.RefusedException(
                     io.blockdb.db.RefusedException.Reason.DUPLICATE_KEY, List.of(), e.detail());

@@ -895,7 +895,7 @@ def late_entries(parts: list[Part], cut: dict[str, int]) -> list[Placed]:
 
 TOP = b"\xff" * 249
 ESCAPED_MAX, FORKS_MAX, SLOTS = 200, 53, 1024
-WHOLE_TRANSACTIONS = "Each shard is complete after its own block. That every transaction is whole is the server's word."
+WHOLE_TRANSACTIONS = "Each shard answers after its own block. That every transaction is whole is the server's word."
 DECIMAL = "(0|[1-9][0-9]{0,15})"
 CUT = re.compile(r'\{"cut":"([0-9]{1,15}(?:\.[0-9]{1,15}){1,63})"\}')
 STATE_ROOT = re.compile(

@@ -5,6 +5,7 @@ import { Matcher, Row } from "./find/matcher.js";
 import { keyRoute } from "./http.js";
 import { expiryTime, parseAt, proveMoment } from "./moment.js";
 import { Prover } from "./receipts.js";
+import { asksToVerify } from "./verdict.js";
 import { equal } from "./verifier/bytes.js";
 import { isPresent } from "./verifier/state.js";
 
@@ -189,9 +190,12 @@ export class Reads {
     return this.#trust;
   }
 
-  /** @param {ReadOptions} options */
-  verifies({ verify, verdict }) {
-    return verify ?? (this.#trust !== undefined || verdict !== undefined);
+  /** @param {ReadOptions & {proved?: unknown}} options */
+  verifies(options) {
+    if (options.proved && this.#receiptsSuffice) {
+      throw new TypeError("proved is no option of a call: make a client with the options keys and proved: true");
+    }
+    return asksToVerify(options) ?? this.#trust !== undefined;
   }
 
   /**
@@ -388,8 +392,8 @@ export class Reads {
    * @returns {AsyncGenerator<Group, void>}
    */
   async *groups(options) {
-    const { where, groupBy, sum, min, max, scanLimit, verify = this.#trust !== undefined } = options;
-    if (verify) {
+    const { where, groupBy, sum, min, max, scanLimit } = options;
+    if (this.verifies(options)) {
       throw new TypeError("no receipt proves a group or a sum: pass verify: false to take the server's word");
     }
     const query = { where, group_by: groupBy, sum, min, max, scan_limit: scanLimit };

@@ -3,6 +3,7 @@ import { readFound } from "./entry.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError, UnreachableError } from "./errors.js";
 import { Backoff } from "./http.js";
 import { listing, presentOf, rangeOf, readPage } from "./reads.js";
+import { asksToVerify } from "./verdict.js";
 import { isPresent } from "./verifier/state.js";
 import { encode, randomHex, sentOf } from "./writes.js";
 
@@ -56,6 +57,7 @@ class OpenTransaction {
    */
   #last = Promise.resolve();
   #ended = false;
+  #verified;
   /**
    * The failure after which a new transaction may succeed.
    *
@@ -68,12 +70,14 @@ class OpenTransaction {
    * @param {Http} http
    * @param {Reads} reads
    * @param {AbortSignal} [signal]
+   * @param {boolean} [verified]
    */
-  constructor(id, http, reads, signal) {
+  constructor(id, http, reads, signal, verified) {
     this.id = id;
     this.#http = http;
     this.#reads = reads;
     this.#signal = signal;
+    this.#verified = verified;
   }
 
   /**
@@ -145,6 +149,9 @@ class OpenTransaction {
    * @param {Operation} operation
    */
   #write(operation) {
+    if (!this.#verified && asksToVerify(/** @type {object} */ (operation))) {
+      throw new TypeError("a transaction is verified as a whole: pass verify: true to transact, and not to a write");
+    }
     const body = encode(operation);
     const name = `${body.key} ${body.table}`;
     const record = () => {
@@ -157,8 +164,8 @@ class OpenTransaction {
   }
 
   /** @param {ReadOptions} options */
-  #prover({ verify, verdict }) {
-    const prover = this.#reads.prover({ verify, verdict, signal: this.#signal });
+  #prover(options) {
+    const prover = this.#reads.prover({ ...options, signal: this.#signal });
     prover?.verdict.unproved.add("newest");
     return prover;
   }
@@ -319,7 +326,7 @@ export async function transact({ http, reads, writes }, work, options) {
     if (nonce && !id.endsWith(nonce)) {
       throw new UnprovedError(`the server has not begun a new transaction: the id ${id} lacks the nonce ${nonce}`);
     }
-    const transaction = new OpenTransaction(id, http, reads, signal);
+    const transaction = new OpenTransaction(id, http, reads, signal, prover !== undefined);
     try {
       const result = await work(transaction);
       const written = await transaction.commit();

@@ -8,7 +8,7 @@ const SENTENCES = {
   time: "The time is unproved: that these blocks end at it is the server's word.",
   "later-block": "No later block was shown, so the answer is as new as the newest checkpoint that the client knows.",
   "last-seconds": "With shards, the answer may lack blocks of the last two seconds before its time.",
-  transactions: "Each shard is complete after its own block. That every transaction is whole is the server's word.",
+  transactions: "Each shard answers after its own block. That every transaction is whole is the server's word.",
   conditions: "That the reads and conditions of the write have held is the server's word.",
 };
 
@@ -42,4 +42,20 @@ export class Verdict {
   sentences() {
     return [...this.unproved].map((word) => SENTENCES[word]);
   }
+}
+
+/**
+ * Whether a call asks for verification; undefined if it does not say. It refuses a demand that would have no effect.
+ *
+ * @param {{verify?: boolean, verified?: unknown, verdict?: Verdict}} options
+ * @returns {boolean | undefined}
+ */
+export function asksToVerify({ verify, verified, verdict }) {
+  if (verified) {
+    throw new TypeError("there is no option verified: pass verify: true");
+  }
+  if (verdict && verify === false) {
+    throw new TypeError("a call with verify: false has no verdict");
+  }
+  return verdict ? true : verify;
 }

@@ -2,6 +2,7 @@ import { toBase64, toBytes, toKey } from "./codec.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
 import { Prover } from "./receipts.js";
+import { asksToVerify } from "./verdict.js";
 import { base64, hex } from "./verifier/bytes.js";
 import { checkCanProve, proveWritten, UndeclaredTable } from "./written.js";
 
@@ -107,7 +108,11 @@ export class Writes {
     if (requestId !== undefined && !/^[!-~]{1,128}$/.test(requestId)) {
       throw new TypeError("a requestId has 1 to 128 printable ASCII characters and no spaces");
     }
-    if (given.length === 0 && (options.verify ?? options.verdict)) {
+    const verify = asksToVerify(options);
+    if (!verify && given.some((/** @type {object} */ operation) => asksToVerify(operation))) {
+      throw new TypeError("a batch is verified as a whole: pass verify: true to batch, and not to an operation");
+    }
+    if (given.length === 0 && verify) {
       throw new TypeError("a verified batch needs at least one operation");
     }
     const operations = given.map((operation) => ({ type: operation.type, ...encode(operation, table) }));
@@ -158,7 +163,7 @@ export class Writes {
    * @param {VerifiedOptions & {verify?: boolean}} options
    */
   async prover(options) {
-    if (!(options.verify ?? options.verdict)) {
+    if (!asksToVerify(options)) {
       return undefined;
     }
     if (!this.#trust) {

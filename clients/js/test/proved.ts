@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { BlockDb, type CheckpointStore, type Entry } from "blockdb";
+import { BlockDb, type CheckpointStore, type Entry, Verdict } from "blockdb";
 import { checkState, keysIn, parseSigners } from "blockdb/verifier";
 import { api, cluster, fork, single } from "./servers.js";
 import { all, base64, Front, keyIn, keysOf, problem } from "./support.js";
@@ -57,6 +57,23 @@ describe("proved reads", { timeout: 240_000, concurrency: true }, () => {
     const signers = await parseSigners(keysIn(keys));
     assert.equal((await checkState(proof, question, signers, 1)).flatMap((page) => page.revisions).length, 2);
     await assert.rejects(checkState(proof, { ...question, key: Buffer.from("b") }, signers, 1));
+  });
+
+  test("a demand for a proof is never ignored", async () => {
+    const { url, keys } = await single;
+    const db = new BlockDb(url, { keys });
+    const table = "demands";
+    const [proved, verified, verify] = ["proved", "verified", "verify"].map((name) => ({ table, [name]: true }));
+    await assert.rejects(db.get("a", proved), /no option of a call/);
+    assert.throws(() => db.scan(proved), /no option of a call/);
+    await assert.rejects(db.get("a", { verify: false, verdict: new Verdict() }), /has no verdict/);
+    await assert.rejects(db.put("a", "1", verified), /no option verified/);
+    await assert.rejects(db.batch([{ ...verify, type: "put", key: "a", value: "1" }]), /as a whole/);
+    const transact = (options = {}) => db.transact((tx) => tx.put("a", "1", verify), options);
+    await assert.rejects(transact(), /as a whole/);
+    assert.equal(await db.get("a", { table }), undefined);
+    await transact(verify);
+    assert.equal((await db.get("a", { table }))?.text(), "1");
   });
 
   test("what cannot be proved throws", async () => {

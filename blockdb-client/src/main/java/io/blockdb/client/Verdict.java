@@ -33,8 +33,8 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
         /** A cut of shards may begin a little before its time. */
         SHARD_TIME("A shard may lack the blocks of the last two seconds before that time."),
         /** No signature covers a cut of shards. */
-        WHOLE_TRANSACTIONS("Each shard is complete after its own block. That every transaction is whole is the server's"
-                + " word."),
+        WHOLE_TRANSACTIONS(
+                "Each shard answers after its own block. That every transaction is whole is the server's" + " word."),
         /** A row has no value, and no receipt shows an erasure. */
         WITHHELD_VALUES("Not proved: the values that are withheld."),
         /** The ledger records writes, and not what they depended on. */

@@ -101,6 +101,36 @@ final class ImportShapesTest {
     }
 
     @Test
+    void aTotalOfCalculatedAmountsIsNoticed() throws IOException {
+        for (String rows : List.of(
+                "a,x,33.3333333333333\nb,x,66.6666666666667\nJami,,100",
+                "a,x,8333333.33333333\nb,x,8333333.33333333\nJami,,16666666.6666667")) {
+            Files.writeString(file, "name,kind,amount\n" + rows + "\nc,x,7");
+            imports("--format csv --key name --dry-run", "has the sum of the rows above", "failed 1");
+        }
+    }
+
+    @Test
+    void currenciesInTheFormatsOfAColumnAreNotLostSilently() throws IOException {
+        List<String> formats = List.of("[$$-409]0.00", "0.00 [$€-407]", "0.00 \"€\"", "[$-409]0.00_$", "0.00 \"CHF\"");
+        String euros = row(text("Limit"), number("9", 1))
+                + row(text("id"), text("amount"))
+                + row(text("a"), number("5", 2))
+                + row(text("b"), number("6", 3))
+                + row(text("c"), number("7", 4));
+        Files.write(file, Workbooks.of("", formats, euros, euros + row(text("d"), number("8", 5))));
+        imports("--header-line 2 --key id --sheet 1 --dry-run", "imported 3,");
+        imports("--header-line 2 --key id --sheet 2", "line 4 is in €, but line 6 is in CHF", "nothing was written");
+        imports("--header-line 2 --key id --sheet 2 --type amount=number", "imported 4,");
+    }
+
+    @Test
+    void aWorkbookIsNoDrawnTable() throws IOException {
+        Files.write(file, Workbooks.of("", List.of(), row(text("id")) + row(text("--|--")) + row(text("a"))));
+        imports("--key id --dry-run", "imported 2,");
+    }
+
+    @Test
     void aRecordMayHaveTheSumOfOthers() throws IOException {
         for (String rows :
                 List.of("a,x,1\nb,x,2\nc,,3", "a,x,5\nb,x,5\nc,x,10", "a,x,5\nb,x,5\nc,,10\nd,,7", "a,x,5\nb,,5")) {

@@ -239,10 +239,11 @@ public final class ImportedFile {
         if (first.matches("\\[?\\s*\\{\\s*(\".*|)") || first.equals("[")) {
             throw new UsageException("this looks like JSON: --format jsonl");
         }
-        if (new String(opened.head(), StandardCharsets.UTF_8)
-                .lines()
-                .limit(DRAWN_LINES)
-                .anyMatch(DRAWN.asMatchPredicate())) {
+        if (sheet == null
+                && new String(opened.head(), StandardCharsets.UTF_8)
+                        .lines()
+                        .limit(DRAWN_LINES)
+                        .anyMatch(DRAWN.asMatchPredicate())) {
             throw new UsageException("this is a table drawn with characters, for people to read:"
                     + " 'psql --csv' and 'mysql -B' write tables for programs");
         }
@@ -277,11 +278,29 @@ public final class ImportedFile {
                 typed,
                 opened.titles(table.lines(), table.line()),
                 layout().sheet());
+        refuseMixedCurrencies(table, typed);
         if (key != null && !typed.isEmpty()) {
             RowMapping checked = new KeyedRowMapping(name, header, key, options.valueField(), typed, kinds);
             furtherCheck = content -> refuseUndecided(rows(content, table, checked, footerDetector));
         }
         return rows(opened.content(), table, mapping, footerDetector);
+    }
+
+    /** A workbook may have the currency only in the format of a cell, which is not stored. */
+    private void refuseMixedCurrencies(DialectDetector.Table table, List<TypedColumn> typed) {
+        List<String> names = table.header().names();
+        for (int i = 0; sheet != null && i < names.size(); i++) {
+            String mixed = sheet.mixedCurrencies(table.line(), i);
+            String name = names.get(i);
+            if (mixed != null
+                    && !name.isBlank()
+                    && typed.stream().noneMatch(column -> column.name().equals(name))) {
+                throw new UsageException("column '" + name + "': " + mixed
+                        + ", and a number has no currency: put it into a column of its own, then remove it from"
+                        + " the formats of the cells or add --type '"
+                        + name + "=number'; nothing was written");
+            }
+        }
     }
 
     private KeyedRowMapping.CellKinds kinds(Header header) {

@@ -14,8 +14,14 @@ import java.util.stream.IntStream;
  * <p>Threading: one thread at a time.
  */
 final class SumRowDetector {
-    /** Amounts are counted in billionths. They may overflow, because they are only compared for equality. */
+    /** Amounts are counted in billionths. They may overflow, because only their differences matter. */
     private static final int DECIMALS = 9;
+
+    /** A cell of this length may be a calculated amount, such as a third, that was rounded to 15 digits. */
+    private static final int ROUNDED_LENGTH = 14;
+
+    /** Rounding changes such an amount and its total by at most one part in so many. */
+    private static final long ROUNDED_PARTS = 100_000_000_000_000L;
 
     private final int width;
     private final List<RunningSum> sums = new ArrayList<>();
@@ -35,6 +41,9 @@ final class SumRowDetector {
         long termsOfAll;
         long termsOfSection;
 
+        /** How far rounded amounts may have moved the sums. */
+        long tolerance;
+
         RunningSum(int column, char mark) {
             this.column = column;
             this.mark = mark;
@@ -42,7 +51,18 @@ final class SumRowDetector {
 
         /** How many amounts above add up to the current one; 0 if it is no sum. */
         long terms() {
-            return current == 0 ? 0 : current == ofAll ? termsOfAll : current == ofSection ? termsOfSection : 0;
+            return current == 0 ? 0 : matches(ofAll) ? termsOfAll : matches(ofSection) ? termsOfSection : 0;
+        }
+
+        private boolean matches(long sum) {
+            return Math.abs((double) (current - sum)) <= tolerance;
+        }
+
+        void read(String cell) {
+            current = amount(cell, mark);
+            if (cell.length() >= ROUNDED_LENGTH && cell.indexOf(mark) >= 0) {
+                tolerance += 2 + Math.abs(current / ROUNDED_PARTS);
+            }
         }
 
         void add() {
@@ -114,7 +134,7 @@ final class SumRowDetector {
     RowKind classify(IntFunction<String> cells, boolean total) {
         long terms = 0;
         for (RunningSum sum : sums) {
-            sum.current = amount(cells.apply(sum.column), sum.mark);
+            sum.read(cells.apply(sum.column));
             terms = Math.max(terms, sum.terms());
         }
         boolean shaped = terms > 0 && required.stream().mapToObj(cells).anyMatch(SumRowDetector::isEmpty);

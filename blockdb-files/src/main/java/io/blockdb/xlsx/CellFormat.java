@@ -7,17 +7,27 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.time.LocalTime;
 import java.time.format.DateTimeFormatter;
+import java.util.Currency;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The number format of a cell. A workbook stores dates, times and many ids as numbers, and only the format tells them apart.
  *
  * @param pattern the places of an id such as {@code 000-00}, or a zero for each decimal place of an amount
+ * @param currency the one that an amount is shown in; empty if there is none
+ * @param condition null if the format holds for all numbers
  */
-record CellFormat(Category category, String pattern) {
-    static final CellFormat GENERAL = new CellFormat(Category.AMOUNT, "");
+record CellFormat(
+        Category category,
+        String pattern,
+        String currency,
+        @Nullable SectionCondition condition) {
+    static final CellFormat GENERAL = new CellFormat(Category.AMOUNT, "", "", null);
 
     /** Excel calculates and shows so many digits. Further ones come from binary fractions. */
     private static final int DIGITS = 15;
@@ -28,8 +38,25 @@ record CellFormat(Category category, String pattern) {
     private static final int LENGTH_MAX = 400;
     private static final int YEAR_10000 = 2_958_466;
     private static final int MARCH_1900 = 61;
-    private static final Pattern DECORATION = Pattern.compile("\"[^\"]*\"|[\\\\_*].|\\[(?![hms]+])[^]]*]|general");
+    private static final Pattern DECORATION =
+            Pattern.compile("\"[^\"]*\"|[\\\\_*].|\\[(?![hms]+])[^]]*]|general|standard");
     private static final Pattern DECIMALS = Pattern.compile("\\.(0+)");
+    private static final Pattern SECTION = Pattern.compile("((?:\"[^\"]*\"|[\\\\_*].|[^;])*+);(.*)");
+    private static final Pattern CONDITION = Pattern.compile("\\[([<=>]{1,2})(-?[0-9]+(?:\\.[0-9]+)?)]");
+    private static final int CONDITIONS_MAX = 2;
+    private static final Pattern ID_PLACES = Pattern.compile("\\(?0[- /()0]*0|0[- #0]*#|#+000+");
+    private static final Pattern LITERAL_ZERO = Pattern.compile("(\\\\0|\"0+\")[#0]+");
+    private static final Pattern CURRENCY = Pattern.compile("\\[\\$([^-\\]]+)|([A-Z]*\\p{Sc})|([A-Z]{3})");
+    private static final Set<String> CURRENCY_CODES = Currency.getAvailableCurrencies().stream()
+            .map(Currency::getCurrencyCode)
+            .collect(Collectors.toUnmodifiableSet());
+
+    /** A condition such as {@code [<=9999]}, and the format of the numbers that do not meet it. */
+    record SectionCondition(String operator, double bound, CellFormat otherwise) {
+        boolean holds(double number) {
+            return operator.contains(number < bound ? "<" : number > bound ? ">" : "=");
+        }
+    }
 
     enum Category {
         AMOUNT,
@@ -44,10 +71,10 @@ record CellFormat(Category category, String pattern) {
     static CellFormat builtIn(int id) {
         return switch (id) {
             case 2, 4, 7, 8, 39, 40, 43, 44 -> of("0.00");
-            case 14, 15, 16, 17, 27, 28, 29, 30, 31, 36, 50, 51, 52, 53, 54, 57, 58 -> of("d");
-            case 18, 19, 20, 21, 32, 33, 34, 35, 45, 47, 55, 56 -> of("h");
-            case 22 -> of("d h");
-            case 46 -> of("[h]");
+            case 14, 15, 16, 17, 27, 28, 29, 30, 31, 36, 50, 51, 52, 53, 54, 57, 58, 71, 72, 73, 74, 81 -> of("d");
+            case 18, 19, 20, 21, 32, 33, 34, 35, 45, 47, 55, 56, 75, 76, 78, 80 -> of("h");
+            case 22, 77 -> of("d h");
+            case 46, 79 -> of("[h]");
             case 49 -> of("@");
             default -> GENERAL;
         };
@@ -56,24 +83,53 @@ record CellFormat(Category category, String pattern) {
     /** @param code such as {@code #,##0.00 "EUR"} or {@code dd.mm.yyyy} */
     static CellFormat of(String code) {
         XmlPart.require(code.length() <= LENGTH_MAX, "a number format is too long");
-        String signs =
-                DECORATION.matcher(code.toLowerCase(Locale.ROOT)).replaceAll("").split(";", -1)[0];
+        return of(code, CONDITIONS_MAX);
+    }
+
+    /** The first section decides, unless it has a condition. The others only show signs, zero and texts differently. */
+    private static CellFormat of(String code, int conditionsLeft) {
+        Matcher sections = SECTION.matcher(code);
+        if (!sections.matches()) {
+            return ofSection(code, null);
+        }
+        Matcher test = CONDITION.matcher(sections.group(1));
+        if (conditionsLeft == 0 || !test.find() || sections.group(2).equals("@")) {
+            return ofSection(sections.group(1), null);
+        }
+        CellFormat otherwise = of(sections.group(2), conditionsLeft - 1);
+        return ofSection(
+                sections.group(1), new SectionCondition(test.group(1), Double.parseDouble(test.group(2)), otherwise));
+    }
+
+    private static CellFormat ofSection(String code, @Nullable SectionCondition condition) {
+        String signs = DECORATION.matcher(code.toLowerCase(Locale.ROOT)).replaceAll("");
         Matcher decimals = DECIMALS.matcher(signs);
         boolean digits = signs.replaceAll("s]?[.,]0+", "s").matches(".*[0#?].*");
         boolean time = signs.matches(".*[hs].*");
-        if (!digits && signs.matches(".*[ymdhs].*")) {
+        if (!digits && signs.matches(".*([ymdhs]|aaa).*")) {
             Category withTime = signs.matches(".*[yd].*") ? Category.DATE_TIME : Category.TIME;
-            return new CellFormat(signs.contains("[") ? Category.DURATION : time ? withTime : Category.DATE, "");
+            return new CellFormat(
+                    signs.contains("[") ? Category.DURATION : time ? withTime : Category.DATE, "", "", condition);
         }
         if (signs.equals("@")) {
-            return new CellFormat(Category.ID, "0");
+            return new CellFormat(Category.ID, "0", "", condition);
         }
-        if (signs.matches("0[- /0]*0")) {
-            return new CellFormat(Category.ID, code.split(";", -1)[0].replaceAll("\\[[^]]*]|[_*].", ""));
+        if (ID_PLACES.matcher(signs).matches() || LITERAL_ZERO.matcher(code).matches()) {
+            return new CellFormat(Category.ID, code.replaceAll("\\[[^]]*]|[_*].", ""), "", condition);
         }
-        return decimals.find() && !signs.matches(".*[%e].*")
-                ? new CellFormat(Category.AMOUNT, decimals.group(1))
-                : GENERAL;
+        String zeros = decimals.find() && !signs.matches(".*[%e].*") ? decimals.group(1) : "";
+        return new CellFormat(Category.AMOUNT, zeros, currencyOf(code), condition);
+    }
+
+    /** {@code [$-407]} names only a language, and {@code _$} is a blank of that width. */
+    private static String currencyOf(String code) {
+        Matcher found = CURRENCY.matcher(code.replaceAll("\\[\\$-[^]]*]|[_*].|\\\\", ""));
+        while (found.find()) {
+            if (found.group(3) == null || CURRENCY_CODES.contains(found.group())) {
+                return found.group(1) == null ? found.group() : found.group(1);
+            }
+        }
+        return "";
     }
 
     /**
@@ -83,10 +139,14 @@ record CellFormat(Category category, String pattern) {
      */
     Sheet.Cell convert(String stored, boolean from1904) {
         BigDecimal number = number(stored);
+        if (condition != null && !condition.holds(number.doubleValue())) {
+            return condition.otherwise.convert(stored, from1904);
+        }
         if (category == Category.AMOUNT) {
             return new Sheet.Cell(
                     CellKind.NUMBER,
-                    number.setScale(Math.max(number.scale(), pattern.length())).toPlainString());
+                    number.setScale(Math.max(number.scale(), pattern.length())).toPlainString(),
+                    currency);
         }
         if (category == Category.ID) {
             return new Sheet.Cell(
@@ -96,15 +156,18 @@ record CellFormat(Category category, String pattern) {
                             : padded(number.toPlainString()));
         }
         double days = number.doubleValue();
-        if (days < 0 || days >= YEAR_10000) {
+        boolean noDate = days < 0 || !from1904 && (int) days == MARCH_1900 - 1;
+        if (Math.abs(days) >= YEAR_10000 || noDate && category != Category.DURATION) {
             return new Sheet.Cell(CellKind.ERROR, "#DATE " + number.toPlainString());
         }
-        Duration time = Duration.ofMillis(Math.round(days * Duration.ofDays(1).toMillis()));
+        Duration time =
+                Duration.ofMillis(Math.round(Math.abs(days) * Duration.ofDays(1).toMillis()));
         if (category == Category.DURATION || time.toDays() == 0 && (category == Category.TIME || !from1904)) {
             String minutes = DateTimeFormatter.ISO_LOCAL_TIME
                     .format(LocalTime.MIDNIGHT.plus(time))
                     .substring(2);
-            return new Sheet.Cell(CellKind.TEXT, (time.toHours() < 10 ? "0" : "") + time.toHours() + minutes);
+            String sign = days < 0 && !time.isZero() ? "-" : "";
+            return new Sheet.Cell(CellKind.TEXT, sign + (time.toHours() < 10 ? "0" : "") + time.toHours() + minutes);
         }
         // Excel takes 1900 for a leap year.
         LocalDate zero = from1904 ? LocalDate.of(1904, 1, 1) : LocalDate.of(1899, 12, days < MARCH_1900 ? 31 : 30);
@@ -123,6 +186,11 @@ record CellFormat(Category category, String pattern) {
         XmlPart.require(stored.length() <= LENGTH_MAX, "a number is too long");
         BigDecimal exact = new BigDecimal(stored.strip());
         XmlPart.require(Math.abs((long) exact.scale()) <= LENGTH_MAX, "a number is too long");
+        if (exact.scale() <= 0 && stored.contains("E")) {
+            // A whole number with an exponent was printed from a binary one.
+            BigDecimal typed = exact.round(new MathContext(DIGITS, RoundingMode.HALF_EVEN));
+            return (typed.doubleValue() == exact.doubleValue() ? typed : exact).stripTrailingZeros();
+        }
         for (int digits = DIGITS; digits < exact.precision() && exact.scale() > 0; digits++) {
             BigDecimal rounded = exact.round(new MathContext(digits, RoundingMode.HALF_EVEN));
             if (rounded.scale() >= DECIMALS_MIN
@@ -133,7 +201,7 @@ record CellFormat(Category category, String pattern) {
         return exact.stripTrailingZeros();
     }
 
-    /** Fills the zeros of the pattern from the right. Its other characters, and all in quotes, stay as they are. */
+    /** Fills the places of the pattern from the right. Its other characters, and all in quotes, stay as they are. */
     private String padded(String digits) {
         StringBuilder id = new StringBuilder();
         int left = digits.length();
@@ -143,8 +211,11 @@ record CellFormat(Category category, String pattern) {
             char c = pattern.charAt(i);
             if (c == '"') {
                 quoted = !quoted;
-            } else if (c == '0' && !quoted && !pattern.startsWith("\\", i - 1)) {
-                afterDigits = id.append(left > 0 ? digits.charAt(--left) : '0').length();
+            } else if ((c == '0' || c == '#') && !quoted && !pattern.startsWith("\\", i - 1)) {
+                if (left > 0 || c == '0') {
+                    afterDigits =
+                            id.append(left > 0 ? digits.charAt(--left) : '0').length();
+                }
             } else if (c != '\\' || quoted) {
                 id.append(c);
             }

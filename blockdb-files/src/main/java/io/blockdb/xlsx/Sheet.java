@@ -15,9 +15,12 @@ import java.io.SequenceInputStream;
 import java.io.Writer;
 import java.util.Arrays;
 import java.util.Enumeration;
+import java.util.HashMap;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cells of a sheet as TSV with escapes, so that an import finds its header and its totals as in any other table. Line n
@@ -31,7 +34,19 @@ public final class Sheet {
     private static final int ROW_LENGTH_MAX = 1 << 20;
     private static final CellKind[] KINDS = CellKind.values();
 
-    record Cell(CellKind kind, String text) {}
+    /** @param currency the one that its format shows; empty if there is none */
+    record Cell(CellKind kind, String text, String currency) {
+        Cell(CellKind kind, String text) {
+            this(kind, text, "");
+        }
+    }
+
+    private record CurrencyUse(int row, String currency) {}
+
+    /** For each column, its last amount with a currency, and the last one with another currency than that. */
+    private final Map<Integer, CurrencyUse> lastCurrency = new HashMap<>();
+
+    private final Map<Integer, CurrencyUse> otherCurrency = new HashMap<>();
 
     private final String name;
     private final Workbook.Limits limits;
@@ -80,6 +95,12 @@ public final class Sheet {
         kinds.writeBytes(new byte[column - cells(row)]);
         kinds.write(Arrays.binarySearch(KINDS, cell.kind));
         ends[row] = kinds.size();
+        if (!cell.currency.isEmpty()) {
+            CurrencyUse before = lastCurrency.put(column, new CurrencyUse(row, cell.currency));
+            if (before != null && !before.currency.equals(cell.currency)) {
+                otherCurrency.put(column, before);
+            }
+        }
         firstColumn = Math.min(firstColumn, column);
         width = Math.max(width, column + 1);
         rowLength += text.length();
@@ -111,6 +132,16 @@ public final class Sheet {
     public CellKind kind(long line, int field) {
         int column = firstColumn + field;
         return column < cells((int) line) ? KINDS[kinds.array()[ends[(int) line - 1] + column]] : CellKind.EMPTY;
+    }
+
+    /** Names two cells of a field, below a line, whose formats show different currencies; null if there are none. */
+    public @Nullable String mixedCurrencies(long below, int field) {
+        CurrencyUse other = otherCurrency.get(firstColumn + field);
+        CurrencyUse last = lastCurrency.get(firstColumn + field);
+        return other == null || last == null || other.row <= below
+                ? null
+                : "line " + other.row + " is in " + other.currency + ", but line " + last.row + " is in "
+                        + last.currency;
     }
 
     /** The text in UTF-8. Rows that are not empty have equally many fields. Empty columns at the left are dropped. */

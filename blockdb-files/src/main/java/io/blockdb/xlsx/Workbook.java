@@ -271,6 +271,7 @@ public final class Workbook implements Closeable {
             int id = number(xml.attribute("numFmtId"), 0);
             keep(2 * STRING_BYTES);
             if (xml.is("numFmt")) {
+                keep(ENTRY_BYTES);
                 formats.put(id, CellFormat.of(kept(xml.attribute("formatCode"))));
             } else if (xml.is("xf")) {
                 styles.add(formats.computeIfAbsent(id, CellFormat::builtIn));

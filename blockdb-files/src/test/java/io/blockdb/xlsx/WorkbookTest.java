@@ -48,6 +48,23 @@ final class WorkbookTest {
                 d/m/y | -1 | ERROR #DATE -1
                 h:mm AM/PM | 0.25 | TEXT 06:00:00
                 [h]:mm | 1.5625 | TEXT 37:30:00
+                [h]:mm | -0.25 | TEXT -06:00:00
+                [h]:mm | 60 | TEXT 1440:00:00
+                d/m/y | 60 | ERROR #DATE 60
+                aaa | 46085 | TEXT 2026-03-04
+                [=0]"";dd.mm.yyyy | 46085 | TEXT 2026-03-04
+                Standard | 5 | NUMBER 5
+                General | 9.8765432109876494E+19 | NUMBER 98765432109876500000
+                General | 1.234567890123456E+15 | NUMBER 1234567890123456
+                [<=999]000;[<=9999]000\\-00;000\\-0000 | 600001 | TEXT 060-0001
+                [<=999]000;[<=9999]000\\-00;000\\-0000 | 60 | TEXT 060
+                0#" "##" "## | 61234 | TEXT 06 12 34
+                #00000 | 815 | TEXT 00815
+                (000) 000 | 1234 | TEXT (001) 234
+                \\0# | 815 | TEXT 0815
+                "a;b"000 | 5 | TEXT a;b005
+                # ##0 | 1234 | NUMBER 1234
+                0 #/# | 2 | NUMBER 2
                 """.lines().map(line -> line.split(" \\| ", -1)).forEach(parts -> {
             Sheet.Cell cell = CellFormat.of(parts[0]).convert(parts[1], false);
             assertEquals(parts[2], cell.kind() + " " + cell.text(), parts[0]);

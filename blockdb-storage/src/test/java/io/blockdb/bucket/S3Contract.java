@@ -149,7 +149,7 @@ abstract class S3Contract extends BucketContract {
             BucketReport report = ContinuousBackup.verify(bucket, List.of(), (done, total) -> {});
             assertEquals(db.stats().blocks(), report.ledgers().get(0).checkpointSize());
             assertEquals(0, report.erasedKept());
-            assertEquals(3, versions(bucket, "values/").size());
+            assertEquals(3, versions(bucket, "values/0/").size());
         }
     }
 

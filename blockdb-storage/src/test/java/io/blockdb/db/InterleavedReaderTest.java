@@ -17,6 +17,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -80,9 +81,15 @@ class InterleavedReaderTest {
         }));
     }
 
-    private void operation() throws IOException {
+    /** The writer gets a thread of its own, because it must not share the reader's thread-local buffers. */
+    private void operation() throws Exception {
         if (operations++ == interruptAt) {
-            change();
+            FutureTask<?> writing = new FutureTask<>(() -> {
+                change();
+                return null;
+            });
+            new Thread(writing, "writer").start();
+            writing.get();
         }
     }
 

@@ -541,11 +541,11 @@ class OpenApiAnswersTest {
                 "10m");
         try (TrialServer server = new TrialServer(path, settings)) {
             asking.of(server.port(), admin);
-            people(ada);
+            new AskingAboutAccounts(asking).people(ada);
             ask("backup").expect(200);
             ask("put").expect(201);
             ask("watch").with("from", 0).expectEvents("invoice-17");
-            tokens();
+            new AskingAboutAccounts(asking).tokens();
             new AskingInTransactions(asking).authors();
             changedFields();
             bodies();
@@ -571,32 +571,5 @@ class OpenApiAnswersTest {
                         .createToken(principal.id(), "of a test", 0, "")
                         .text()
                         .reveal();
-    }
-
-    private void people(String ada) throws IOException {
-        ask("loginMethods").expect(200);
-        Answer login = ask("login").expect(200);
-        ask("whoami").expect(200);
-        ask("logout").header("Authorization: Bearer " + login.field("token")).expect(200);
-        ask("logout").expect(409);
-        ask("addPrincipal").expect(409);
-        Answer added = ask("addPrincipal")
-                .body("{\"name\":\"eve\",\"role\":\"reader\",\"table\":\"people\"}")
-                .expect(201);
-        ask("grant").with("id", ada).expect(200);
-        ask("grant").with("id", ada).expect(200);
-        ask("whoami").expect(200);
-        ask("revoke").with("id", ada).with("table", "invoices").expect(200);
-        ask("setPassword").with("id", ada).expect(200);
-        ask("removePrincipal").with("id", added.field("id")).expect(200);
-        ask("listPrincipals").expect(200);
-    }
-
-    private void tokens() throws IOException {
-        Answer made = ask("createToken").expect(201);
-        ask("createToken").body("{\"principal\":\"none\"}").expect(404);
-        ask("listTokens").expect(200);
-        ask("revokeToken").with("token_id", made.field("token_id")).expect(200);
-        ask("revokeToken").with("token_id", made.field("token_id")).expect(200);
     }
 }

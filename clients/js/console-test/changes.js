@@ -99,6 +99,26 @@ test("with shards, the overview, a list and the changes show what was deleted or
   );
 });
 
+test("the changes show a new expiry, and tell two authors of one name apart", async (t) => {
+  const server = await sharded;
+  const table = "offers";
+  await server.admin.createTable(table, { policy: "versioned" });
+  for (const ttlSeconds of [undefined, 86_400, undefined]) {
+    await server.admin.put("a", '{"price":1}', { table, ttlSeconds });
+  }
+  for (let i = 0; i < 2; i++) {
+    /** @type {{principal: {id: string}}} */
+    const { principal } = await server.admin.request("auth/principals", { method: "POST", body: { name: "twin" } });
+    await server.admin.request(`auth/principals/${principal.id}`, { method: "DELETE" });
+  }
+  const page = await tab(t, server, server.token);
+  await visit(page, "changes?table=offers");
+  assert.match(await textOf(page), /Valid until .* It no longer expires/);
+  assert.equal(await page.locator("option", { hasText: /twin \(\w{16}\)/ }).count(), 2);
+  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
+  assert.match(await page.locator("[aria-label='Changes']").innerText(), /Valid until/);
+});
+
 test("on plain HTTP, an auditor gets a list without marks, and evidence that checks itself", async (t) => {
   const server = await single;
   const token = await tokenOfNew(server, { name: "remote-auditor", role: "auditor" });

@@ -100,6 +100,10 @@ function missingValue(part, { erasure }) {
 /** @type {(revision: Revision, micros: number) => boolean} */
 const hasExpired = ({ expiresAt }, micros) => expiresAt !== 0 && expiresAt <= micros;
 
+/** @param {number} expiresAt 0 for never */
+export const validUntil = (expiresAt) =>
+  expiresAt ? html`<p class="aside">Valid until ${timeOf(expiresAt)}</p>` : nothing;
+
 /**
  * What a revision has done, and the value that it has replaced.
  *
@@ -126,7 +130,7 @@ function eventOf(part, revision, previous) {
     <div>
       <p><b>${verb}</b> ${authorOf(part, revision.author)}</p>
       ${deleted ? nothing : value ? difference(before, value) : missingValue(part, revision)}
-      ${expiresAt ? html`<p class="aside">Valid until ${timeOf(expiresAt)}</p>` : nothing}
+      ${validUntil(expiresAt)}
     </div>
   </li>`;
 }
@@ -177,7 +181,7 @@ export function unchangedOf(stories) {
   const found = [...new Set(all.flatMap((fields) => [...(fields?.keys() ?? [])]))];
   const names = all.every(Boolean) && found.length <= COLUMNS_MAX ? found : [];
   const rows = stories.map(({ part, revisions: [{ key, value, header, author, sequence, expiresAt }] }, i) => [
-    html`${keyOf(key)}${expiresAt ? html`<p class="aside">Valid until ${timeOf(expiresAt)}</p>` : nothing}`,
+    html`${keyOf(key)}${validUntil(expiresAt)}`,
     ...(names.length > 0
       ? names.map((name) => fieldValue(all[i]?.get(name) ?? ""))
       : [value ? whole(value) : html`<i>withheld</i>`]),

@@ -1,7 +1,7 @@
 // The summary of checked evidence: how many records it has, their totals, and who has changed what.
 
 import { html, nothing } from "lit-html";
-import { difference, effectOf, isUnchanged, nameOf, stateOf, tableOf } from "./records.js";
+import { difference, effectOf, isUnchanged, nameOf, stateOf, tableOf, validUntil } from "./records.js";
 import { counted, fieldsOf, keyOf, stored, timeOf } from "./values.js";
 
 /**
@@ -110,9 +110,9 @@ function changesOf(events) {
     .sort((one, other) => rank(other) - rank(one) || other.entry.header.timestamp - one.entry.header.timestamp);
   const rows = changes
     .slice(0, CHANGES_SHOWN)
-    .map(({ part, key, entry: { value, author, header }, verb, before }) => [
+    .map(({ part, key, entry: { value, author, header, expiresAt }, verb, before }) => [
       keyOf(key),
-      value && fieldsOf(value) && fieldsOf(before) ? difference(before, value) : verb,
+      html`${value && fieldsOf(value) && fieldsOf(before) ? difference(before, value) : verb}${validUntil(expiresAt)}`,
       nameOf(part, author),
       timeOf(header.timestamp),
     ]);

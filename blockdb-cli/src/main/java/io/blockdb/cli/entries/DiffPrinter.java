@@ -185,6 +185,13 @@ final class DiffPrinter {
                 lines(field.field() + ": ", field.before(), field.after());
             }
         }
+        if (before != null && after != null && before.expiresAt() != after.expiresAt()) {
+            lines("", expiry(before), expiry(after));
+        }
+    }
+
+    private static String expiry(Value value) {
+        return value.expiresAt() == 0 ? "(never expires)" : "(expires " + TimeText.of(value.expiresAt()) + ")";
     }
 
     private @Nullable String text(@Nullable Value value) {

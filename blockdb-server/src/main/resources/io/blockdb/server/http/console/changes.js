@@ -53,6 +53,21 @@ function valuesOf({ kind, entry, replaced }, repeats) {
 }
 
 /**
+ * A write that sets an expiry removes the record later, even if it changes no field.
+ *
+ * @param {import("./change-list.js").Step} step
+ */
+function expiryOf({ kind, entry, replaced }) {
+  if (!entry || (kind !== "added" && kind !== "changed")) {
+    return nothing;
+  }
+  if (entry.expiresAt) {
+    return html`<p>Valid until ${time(entry.expiresAt)}</p>`;
+  }
+  return kind === "changed" && replaced?.expiresAt ? html`<p>It no longer expires.</p>` : nothing;
+}
+
+/**
  * @param {string} table
  * @param {import("./change-list.js").ChangeRow} row
  * @param {boolean} readable
@@ -66,7 +81,7 @@ function rowView(table, { change: { key, eventCount }, steps, check }, readable)
       ${steps.map(
         (step, i) => html`<li>
           <p><span class="tag ${TONES[step.kind]}">${capital(step.kind)}</span> ${byAuthor(step)} ${time(step.timestamp)}</p>
-          <div>${readable ? valuesOf(step, steps[i - 1]?.kind === "added") : nothing}</div>
+          <div>${readable ? valuesOf(step, steps[i - 1]?.kind === "added") : nothing}${expiryOf(step)}</div>
         </li>`,
       )}
     </ol>
@@ -88,6 +103,12 @@ async function searchForm(page, table, { prefix = "", from = "", to = "", author
     html`<label>${label} <input name=${name} type=${/^(\d{4}-\d\d-\d\d)?$/.test(value) ? "date" : "text"} value=${value} max=${today} /></label>`;
   const known = [...(await principalsOf(page))].sort((one, other) => one[1].localeCompare(other[1]));
   const authors = new Map([["", "anybody"], ...known]);
+  // The name of a removed principal can be used again.
+  for (const [i, [id, name]] of known.entries()) {
+    if (known[i - 1]?.[1] === name || known[i + 1]?.[1] === name) {
+      authors.set(id, `${name} (${id})`);
+    }
+  }
   // With a key, Back also brings the earlier input back.
   return keyed(
     location.hash,

@@ -140,6 +140,25 @@ class DiffCommandTest {
     }
 
     @Test
+    void aMisspeltNameIsNotTakenForNoChanges() {
+        run("auth add-principal root --role admin");
+        for (String mode : List.of("", " --verified", " --proved")) {
+            String diff = "diff -t books --count" + mode + " --author ";
+            assertEquals("2 added, 1 deleted\n", run(diff + "bob").out());
+            assertTrue(run(2, diff + "Root").err().contains("check the spelling"));
+        }
+        assertTrue(run("diff -t books --proved --author eve").err().contains("with the author id 'eve'"));
+        assertTrue(run("diff -t boks --verified").err().contains("did you mean 'books'"));
+    }
+
+    @Test
+    void aNewExpiryIsADifference() {
+        run("put -t books same {\"n\":1,\"to\":\"Ann\"} --ttl 30d");
+        String out = run("diff -t books --from 2025-06-01").out();
+        assertTrue(out.contains("\n-(never expires)\n+(expires 2"), out);
+    }
+
+    @Test
     void aSumWarnsOfMixedCurrencies() {
         run("put eur {\"n\":1,\"currency\":\"EUR\"}");
         assertEquals("", run("diff --sum n").err());

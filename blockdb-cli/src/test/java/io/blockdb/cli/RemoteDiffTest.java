@@ -94,9 +94,16 @@ class RemoteDiffTest {
             assertTrue(audited.contains(" by WRITER (") && audited.contains("+(withheld)"), audited);
             String read = run(Role.READER, url, "diff -t books").done();
             assertTrue(!read.contains("WRITER") && read.contains("+{\"n\":2}"), read);
+            for (String mode : List.of("", " --count", " --verified")) {
+                CliHarness.Result hidden = run(Role.READER, url, "diff -t books --author WRITER" + mode);
+                CliHarness.Result misspelt = run(Role.ADMIN, url, "diff -t books --author WRITTER" + mode);
+                for (CliHarness.Result refused : List.of(hidden, misspelt)) {
+                    assertTrue(refused.exit() > 1 && refused.err().contains("no name that you may see"), refused.err());
+                }
+            }
             assertEquals(
                     "No changes\n",
-                    run(Role.READER, url, "diff -t books --author WRITER").done());
+                    run(Role.READER, url, "diff -t books --author READER").done());
             assertTrue(run(Role.ADMIN, url, "diff -t books --author WRITER --verified")
                     .err()
                     .contains("give the id"));

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
      * Reads a page, and translates between the ids and the names of principals.
      *
      * @param named whether the caller may see the name of an id
+     * @throws IllegalArgumentException if an empty result may only mean that the author's name is misspelt or hidden
      */
     public static DiffResult read(
             @Nullable DatedCut from,
@@ -43,14 +45,24 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
             Pages pages)
             throws IOException {
         List<String> authors = new ArrayList<>(query.authors());
-        for (Principal principal :
-                authors.isEmpty() ? List.<Principal>of() : replica.principals().list()) {
+        List<Principal> principals =
+                authors.isEmpty() ? List.of() : replica.principals().list();
+        for (Principal principal : principals) {
             if (query.authors().stream().anyMatch(name -> name.equals(principal.name()))
                     && named.test(principal.id())) {
                 authors.add(principal.id());
             }
         }
         DiffPage page = pages.read(query.by(authors));
+        // A program may record any text as the author, so only an empty result shows that a name is wrong.
+        if (!principals.isEmpty()
+                && authors.stream().noneMatch(author -> author.isEmpty() || Principal.isId(author))
+                && query.position() == null
+                && findsNothing(page, query, pages)) {
+            throw new IllegalArgumentException("the author '" + authors.get(0)
+                    + "' is no name that you may see, and no such change records this text as its author:"
+                    + " check the spelling, or give the id of 16 lowercase hex digits");
+        }
         Set<String> ids = new HashSet<>();
         for (RecordChange change : page.changes()) {
             change.events().forEach(event -> ids.add(event.author()));
@@ -64,6 +76,21 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
             }
         }
         return new DiffResult(from, to, page, names);
+    }
+
+    private static boolean findsNothing(DiffPage first, DiffQuery query, Pages pages) throws IOException {
+        for (DiffPage page = first; isEmpty(page); page = pages.read(query.after(page.next()))) {
+            if (page.next() == null) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isEmpty(DiffPage page) {
+        return page.changes().isEmpty()
+                && Stream.of(RecordChange.Kind.values())
+                        .allMatch(kind -> page.totals().count(kind) == 0);
     }
 
     /** The beginning of the period for the next page. */

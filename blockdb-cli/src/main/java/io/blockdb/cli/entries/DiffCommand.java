@@ -116,6 +116,9 @@ public final class DiffCommand extends BaseCommand {
         DiffPrinter printer = new DiffPrinter(session(), format(), query);
         try {
             AsOf start = from == null ? null : AtOption.asOf(from);
+            if (AsOf.NOW.equals(start)) {
+                messages().note("a date means its end: for the changes of today, give the date of yesterday as --from");
+            }
             return checked.asked()
                     ? check(start, query, printer)
                     : database().reading(db -> read(db, start, query, printer));
@@ -161,9 +164,6 @@ public final class DiffCommand extends BaseCommand {
         if (!printer.end()) {
             UnknownTable.note(db, query.table(), messages());
         }
-        if (from != null && AtOption.asOf(from).equals(AsOf.NOW)) {
-            messages().note("a date means its end: for the changes of today, give the date of yesterday as --from");
-        }
         return ExitCode.DONE;
     }
 
@@ -180,7 +180,7 @@ public final class DiffCommand extends BaseCommand {
             throw new IOException("the server withholds values and proves no erasure of them, so no sum is proved");
         }
         printer.end();
-        checked.printSummary(session(), query.table(), verdict);
+        checked.printSummary(session(), query, verdict);
         return ExitCode.DONE;
     }
 }

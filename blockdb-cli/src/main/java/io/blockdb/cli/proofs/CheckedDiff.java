@@ -1,10 +1,10 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.base.TableName;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.TransactionDatabase;
 import io.blockdb.cli.database.TransactionDatabaseProvider;
 import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.client.AsOf;
 import io.blockdb.client.RefusedException;
 import io.blockdb.client.Verdict;
@@ -61,6 +61,8 @@ public final class CheckedDiff {
             CheckedDatabase checked = new CheckedDatabase(session, db, keys, cannotSign);
             if (proved) {
                 ProvedRead.prepare(session, db, query.table());
+            } else {
+                UnknownTable.note(db, query.table(), session.messages());
             }
             DiffRead read = new DiffRead(
                     checked.trusted(), from, to, query, session.clock().instant());
@@ -79,11 +81,14 @@ public final class CheckedDiff {
     }
 
     /** Says on standard error what is proved, by whom, and what is not. */
-    public void printSummary(CliSession session, TableName table, Verdict verdict) throws IOException {
+    public void printSummary(CliSession session, DiffQuery query, Verdict verdict) throws IOException {
+        String by = query.authors().isEmpty()
+                ? ""
+                : " with the author id '" + query.authors().get(0) + "'";
         CheckedDatabase.print(
                 session,
                 (proved ? "These are all such changes" : "Receipts prove these changes") + " of table "
-                        + Text.printable(table.toString()) + ", as it is "
+                        + Text.printable(query.table() + by) + ", as it is "
                         + StateRows.when(List.copyOf(verdict.heights().values()), -1),
                 verdict);
     }

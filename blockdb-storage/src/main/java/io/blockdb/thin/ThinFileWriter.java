@@ -95,7 +95,9 @@ public final class ThinFileWriter {
      * @param undecided is told if the sync of the new name fails. Nobody knows then which file a crash would leave
      */
     public void install(Consumer<IOException> undecided) throws IOException {
-        try (WritableFile nameless = fileSystem.link(segment, old) ? null : fileSystem.openForWriting(segment)) {
+        // A full disk can refuse the link although the file has another name, which is somebody's backup.
+        boolean keepsAName = fileSystem.link(segment, old) || fileSystem.hasOtherNames(segment);
+        try (WritableFile nameless = keepsAName ? null : fileSystem.openForWriting(segment)) {
             fileSystem.syncDirectory(directory);
             fileSystem.rename(fresh, segment);
             try {

@@ -12,6 +12,7 @@ import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -119,6 +120,22 @@ class SegmentFileTest {
                 assertArrayEquals(bytes, content(reader));
             }
         }
+    }
+
+    @Test
+    void aForeignLinkKeepsItsBytesIfNoFurtherLinkCanBeMade(@TempDir Path directory) throws IOException {
+        FileSystem real = Environment.system().fileSystem();
+        FileSystem files = (FileSystem) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {FileSystem.class},
+                (proxy, method, arguments) -> method.getName().equals("link") ? false : method.invoke(real, arguments));
+        byte[] bytes = new byte[9_000];
+        Arrays.fill(bytes, 0, 1_000, (byte) 1);
+        Path path = Files.write(directory.resolve("1.seg"), bytes);
+        Path linked = Files.createLink(directory.resolve("snapshot"), path);
+        thin(files, path);
+        assertTrue(Files.size(path) < bytes.length);
+        assertArrayEquals(bytes, Files.readAllBytes(linked));
     }
 
     @Test

@@ -17,6 +17,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -138,6 +140,48 @@ class BackupDamageTest {
                 assertEquals(0, writer.erasuresLeft());
                 scene.assertWhole(scene.bucket);
             }
+        }
+    }
+
+    @Test
+    void objectsOfOtherProgramsStopNeitherARestoreNorAWriter() throws IOException {
+        try (BackupScene scene = new BackupScene(1).withAllKindsOfObjects()) {
+            Set<String> foreign = new TreeSet<>();
+            for (String name : scene.bucket.names("")) {
+                String folder = name.substring(0, name.lastIndexOf('/') + 1);
+                foreign.addAll(List.of(name + ".bak", folder + "#index", folder + "Thumbs.db"));
+            }
+            foreign.forEach(name -> scene.bucket.overwrite(name, new byte[] {1}, null));
+            for (Mode mode : Mode.values()) {
+                Restored restored = scene.restore(scene.bucket, mode);
+                assertEquals(List.of(), restored.lost());
+                scene.assertExact(restored);
+            }
+            scene.erase(0);
+            scene.work(3, Duration.ofDays(15));
+            scene.settle(scene.writer(scene.bucket));
+            assertTrue(scene.bucket.names("").containsAll(foreign));
+            refused("no erasure reaches", () -> scene.assertWhole(scene.bucket));
+            foreign.stream().filter(name -> name.matches("values/.*bak")).forEach(scene.bucket::lose);
+            scene.assertWhole(scene.bucket);
+        }
+    }
+
+    @Test
+    void aRunningWriterDoesNotRepairTheBackupOfAnotherDatabase() throws IOException {
+        try (BackupScene scene = new BackupScene(1);
+                BackupScene other = new BackupScene(1)) {
+            scene.work(4, Duration.ZERO);
+            scene.bucket.names("").forEach(scene.bucket::lose);
+            other.shards.get(0).put("other".getBytes(UTF_8), new byte[1]);
+            ContinuousBackup second = other.writer(scene.bucket, () -> "other");
+            second.copy();
+            second.release();
+            List<String> before = scene.bucket.names("");
+            scene.write();
+            refused("another history", scene.backup::copy);
+            assertEquals(before, scene.bucket.names(""));
+            other.assertWhole(scene.bucket);
         }
     }
 

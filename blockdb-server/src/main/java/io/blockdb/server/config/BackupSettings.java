@@ -28,7 +28,7 @@ public final class BackupSettings {
             .help(
                     "Where new blocks are copied: \"s3://bucket/prefix\" or a directory. \"\" turns the backup off. Give",
                     "all members of a cluster the same. Credentials come from AWS_ACCESS_KEY_ID and",
-                    "AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials.");
+                    "AWS_SECRET_ACCESS_KEY, from ~/.aws/credentials, or from a role.");
 
     public static final Setting<Duration> INTERVAL = TABLE.declare(
                     "interval", time(Duration.ofMillis(10), Duration.ofMinutes(5)), "2s")

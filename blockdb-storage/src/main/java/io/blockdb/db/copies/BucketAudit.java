@@ -125,7 +125,9 @@ public final class BucketAudit implements BucketScanner.Sink {
                 throw damage.get(0);
             }
             objects.requireNoneHidden();
-            return prove(true, objects.oldValues());
+            BucketReport report = prove(true, objects.oldValues());
+            objects.requireNoCopyOfValues();
+            return report;
         } catch (CorruptionException e) {
             throw refused(objects, e);
         }

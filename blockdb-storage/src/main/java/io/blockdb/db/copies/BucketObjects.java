@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>An object that may have to be written again has a <i>generation</i> at the end of its name. The highest one counts.
  * The rest of the name is its <i>stem</i>.
  *
+ * <p>Listings leave out what other programs have put between the objects, so it is neither read nor deleted.
+ *
  * <p>Threading: any thread.
  */
 public final class BucketObjects {
@@ -45,6 +47,10 @@ public final class BucketObjects {
     private static final Pattern NUMBERED =
             Pattern.compile("[a-z]+/(?:\\w+/)?([0-9]{7}(?:/[0-9]{3}){3})(?:-[0-9]{9})?");
 
+    private static final Pattern OWN_FOLDER = Pattern.compile("(?:steps|points|stamps|values|packs)/");
+    private static final Pattern OWN_NAME = Pattern.compile("(?:steps|points|stamps)/[0-9]{7}(?:/[0-9]{3}){3}"
+            + "|values/\\w+/[0-9]{7}(?:/[0-9]{3}){3}-[0-9]{9}|" + PackRange.NAME.pattern());
+
     /** The names of points count down from here, because a listing can only begin with the smallest name. */
     private static final long FIRST_POINT = 9_999_999_999_999_999L;
 
@@ -55,6 +61,7 @@ public final class BucketObjects {
     private final @Nullable RequestRetry retry;
 
     private volatile @Nullable CorruptionException hiding;
+    private volatile @Nullable String copyOfValues;
 
     interface Parser<T> {
         T parse(String name, byte[] object) throws IOException;
@@ -107,6 +114,16 @@ public final class BucketObjects {
         }
     }
 
+    /** Throws if a listing has shown that another program has copied an object with erasable values. */
+    void requireNoCopyOfValues() throws BackupRefusedException {
+        String found = copyOfValues;
+        if (found != null) {
+            throw new BackupRefusedException(
+                    url() + "/" + found
+                            + " looks like a copy of erasable values, and no erasure reaches it. Delete it with all its versions");
+        }
+    }
+
     // ---- Names
 
     /** Groups of digits keep the directories small. */
@@ -121,6 +138,10 @@ public final class BucketObjects {
     /** Turns a number into one that sorts the other way round, and back. */
     static long reversed(long number) {
         return FIRST_POINT - number;
+    }
+
+    private static boolean isOwn(String name) {
+        return OWN_NAME.matcher(name).matches() || !OWN_FOLDER.matcher(name).lookingAt();
     }
 
     static long number(String name) throws IOException {
@@ -173,6 +194,10 @@ public final class BucketObjects {
             NavigableSet<String> seen = new TreeSet<>();
             try {
                 bucket.versions(prefix, after, version -> {
+                    if (!isOwn(version.name())) {
+                        noteIfCopy(version);
+                        return;
+                    }
                     if (!version.deleteMarker() && seen.add(version.name()) && seen.size() > names) {
                         throw new PageFull();
                     }
@@ -184,6 +209,14 @@ public final class BucketObjects {
             found.sort(Comparator.comparing(Version::name));
             return found;
         });
+    }
+
+    private void noteIfCopy(Version foreign) {
+        if (!foreign.deleteMarker()
+                && foreign.name().startsWith(VALUES)
+                && OWN_NAME.matcher(foreign.name()).lookingAt()) {
+            copyOfValues = foreign.name();
+        }
     }
 
     List<Version> versions(String prefix) throws IOException {
@@ -201,16 +234,31 @@ public final class BucketObjects {
         }
     }
 
+    private List<String> currentNames(String prefix, String after, int limit) throws IOException {
+        List<String> names = new ArrayList<>();
+        for (String last = after; names.size() < limit; ) {
+            String from = last;
+            int wanted = limit - names.size();
+            List<String> page = send(() -> bucket.list(prefix, from, wanted));
+            page.stream().filter(BucketObjects::isOwn).forEach(names::add);
+            if (page.size() < wanted) {
+                break;
+            }
+            last = page.get(wanted - 1);
+        }
+        return names;
+    }
+
     /** The first names after one that have any version with content. */
     List<String> storedNames(String prefix, String after, int limit) throws IOException {
-        SortedSet<String> names = new TreeSet<>(send(() -> bucket.list(prefix, after, limit)));
+        SortedSet<String> names = new TreeSet<>(currentNames(prefix, after, limit));
         readableVersions(prefix, after, limit).forEach(version -> names.add(version.name()));
         return names.stream().limit(limit).toList();
     }
 
     /** The first names after one that {@link #load} finds. */
     List<String> names(String prefix, String after, int limit) throws IOException {
-        return retry == null ? bucket.list(prefix, after, limit) : storedNames(prefix, after, limit);
+        return retry == null ? currentNames(prefix, after, limit) : storedNames(prefix, after, limit);
     }
 
     // ---- Reading
@@ -385,10 +433,8 @@ public final class BucketObjects {
             return true;
         }
         for (String prefix : List.of(POINTS, STEPS, PackRange.PACKS)) {
-            for (String name : names(prefix, "", 1)) {
-                if (NUMBERED.matcher(name).matches() || PackRange.of(name) != null) {
-                    return true;
-                }
+            if (!names(prefix, "", 1).isEmpty()) {
+                return true;
             }
         }
         return false;

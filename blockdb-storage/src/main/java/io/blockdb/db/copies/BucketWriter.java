@@ -368,6 +368,9 @@ public final class BucketWriter {
         Point newest = packs.newestPoint(any -> true);
         if (known == null ? erasures.isEmpty() || newest != null : newest != null && newest.number() > known.number()) {
             startAt(newest);
+        } else if (newest != null && !newest.equals(known)) {
+            // The backup of another database may have taken the place of this one. A repair would destroy it.
+            ledgers.requireOurs(newest.ends());
         }
         points = Math.max(points, last + 1);
         if (!marked) {

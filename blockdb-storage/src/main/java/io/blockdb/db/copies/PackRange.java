@@ -15,8 +15,7 @@ record PackRange(long from, long to, boolean interim) {
     static final String PACKS = "packs/";
     static final String VALUES = BucketObjects.VALUES + PACKS;
 
-    private static final Pattern NAME =
-            Pattern.compile("(?:values/)?packs/(interim|final)/([0-9]{16})-([0-9]{16})-[0-9]{9}");
+    static final Pattern NAME = Pattern.compile("(?:values/)?packs/(interim|final)/([0-9]{16})-([0-9]{16})-[0-9]{9}");
 
     /** The pack to which an object belongs, or null if no backup writes that name. */
     static @Nullable PackRange of(String name) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to) {
     private static final int PAGE_MIN = 8;
 
-    /** A page of totals asks no further shard after so many entries. */
+    /** A page of totals asks no further shard after this many entries. */
     private static final long EXAMINED_MAX = 200_000;
 
     DiffPage run(DiffQuery query) throws IOException {

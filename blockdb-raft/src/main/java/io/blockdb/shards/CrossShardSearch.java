@@ -139,7 +139,7 @@ public final class CrossShardSearch {
     private CrossShardSearch() {}
 
     /**
-     * @param time decides what has expired; null for now
+     * @param time decides what has expired; null means the present
      * @param goingOn cannot reach the search of another member
      */
     static Page run(ShardRouter router, Query query, Cut cut, @Nullable Long time, Runnable goingOn)

@@ -85,7 +85,7 @@ class RatisAssumptionsTest {
 
         assertTrue(ratis.callsOfThisThread().contains("notify(last=" + index), ratis::callsOfThisThread);
         Members.await(
-                "the commit is told",
+                "the commit is reported",
                 () -> ratis.callsOfEachThread()
                         .anyMatch(calls ->
                                 !calls.contains("updateMatchIndex") && calls.contains("committed=" + index + ",")));
@@ -113,7 +113,7 @@ class RatisAssumptionsTest {
         awaitCalls("increaseNextIndex(pending)");
         ratis.releaseSyncs();
         Members.await(
-                "the answer is told",
+                "the answer is reported",
                 () -> ratis.callsOfEachThread()
                         .anyMatch(calls ->
                                 calls.matches(".*onFollowerSuccessAppendEntries onAppendEntriesReply notify\\(last="

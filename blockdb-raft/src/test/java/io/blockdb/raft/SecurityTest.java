@@ -64,7 +64,7 @@ class SecurityTest {
                 awaitRefusal(same, members.address("c"), "it has no secret");
             }
             Members.await(
-                    "the operator is told too",
+                    "the operator sees the reason too",
                     () -> assertThrows(
                                     MemberRefusedException.class,
                                     () -> members.member("a").add("c", members.address("c")))

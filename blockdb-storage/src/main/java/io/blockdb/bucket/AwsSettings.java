@@ -18,7 +18,7 @@ import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 
 /**
- * What the AWS SDK is told. The options of the URL count first, then the variables. The SDK finds the rest in the
+ * The settings for the AWS SDK. The options of the URL count first, then the variables. The SDK finds the rest in the
  * profile, or asks for the credentials of a role.
  */
 record AwsSettings(Map<String, String> options, Map<String, String> variables, ProfileFile files) {

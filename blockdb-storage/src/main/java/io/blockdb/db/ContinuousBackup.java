@@ -132,7 +132,7 @@ public final class ContinuousBackup {
         return verify(bucket, trusted, progress, note -> {});
     }
 
-    /** @param notes is told when the bucket is unavailable, and the check waits for it */
+    /** @param notes gets a message when the bucket is unavailable, and the check waits for it */
     public static BucketReport verify(
             Bucket bucket, List<CheckpointVerifier> trusted, CopyProgress progress, Consumer<String> notes)
             throws IOException {
@@ -160,7 +160,7 @@ public final class ContinuousBackup {
                 .report();
     }
 
-    /** @param notes is told when the bucket is unavailable, and the restore waits for it */
+    /** @param notes gets a message when the bucket is unavailable, and the restore waits for it */
     public static RestoreResult restore(
             Bucket bucket,
             Path directory,

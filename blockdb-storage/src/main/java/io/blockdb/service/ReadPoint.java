@@ -108,7 +108,7 @@ public record ReadPoint(
         return micros == null ? cut.toString() : cut + "@" + micros;
     }
 
-    /** When expiry is judged, as a number for a cursor: 0 for now, 1 for the time of the cut, or else the time. */
+    /** When expiry is judged, as a number for a cursor: 0 for the present, 1 for the time of the cut, or else the time. */
     public long expiryCode() {
         return !sinceExpired ? 0 : micros == null ? 1 : Math.max(1, micros);
     }

@@ -92,7 +92,7 @@ public final class ThinFileWriter {
     /**
      * Gives the thin file the name of the segment. Without hard links, the old file must be overwritten at once.
      *
-     * @param undecided is told if the sync of the new name fails. Nobody knows then which file a crash would leave
+     * @param undecided is called if the sync of the new name fails. Nobody knows then which file a crash would leave
      */
     public void install(Consumer<IOException> undecided) throws IOException {
         // A full disk can refuse the link although the file has another name, which is somebody's backup.

@@ -88,7 +88,7 @@ public final class BucketObjects {
     /**
      * Waits while the bucket is unavailable, and also reads versions that a newer one or a delete marker hides.
      *
-     * @param notes is told when it begins to wait
+     * @param notes gets a message when it begins to wait
      */
     public static BucketObjects forReading(Bucket bucket, Consumer<String> notes) {
         return new BucketObjects(bucket, new RequestRetry(notes));

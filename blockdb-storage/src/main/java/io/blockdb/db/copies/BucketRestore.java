@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * once to find where to end.
  *
  * <p>Crashes: a file in the temporary directory says which steps the ledgers there have. The next run with the same
- * request checks these ledgers, and reads on. If that fails, or if it may drop blocks, it begins anew.
+ * request checks these ledgers, and reads on. If that fails, or if it may drop blocks, it starts again.
  *
  * <p>Threading: one thread.
  */

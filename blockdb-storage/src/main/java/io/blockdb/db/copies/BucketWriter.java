@@ -80,7 +80,7 @@ public final class BucketWriter {
     private List<BucketErasures> erasures = List.of();
     private @Nullable ErasureBatch batch;
 
-    /** The erasures in this many steps have reached the bucket, and these steps have so many entries. */
+    /** The number of steps whose erasures have reached the bucket, and the number of their entries. */
     private long erasedSteps;
 
     private List<Long> erasedEntries = List.of();

@@ -172,7 +172,7 @@ final class PackWriter {
     }
 
     /**
-     * Adds all steps before a boundary but the last. From a damaged step on, it divides the blocks into steps anew.
+     * Adds all steps before a boundary but the last. From a damaged step on, it divides the blocks into new steps.
      *
      * @return whether the last one may follow
      */

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class DiffExecution {
-    /** Work is measured in steps through the index. A page ends after so many, which take a few seconds. */
+    /** Work is measured in steps through the index. A page ends after this many, which take a few seconds. */
     private static final long WORK_MAX = 16_000_000;
 
     private static final int WORK_OF_LOOKUP = 32;
@@ -46,7 +46,7 @@ public final class DiffExecution {
     /** A longer part of the ledger is not read, because each page would read it again. */
     private static final long LEDGER_ENTRIES_MAX = 2_000_000;
 
-    /** Each step through the range pays for so many entries of the {@link ExpiryIndex}, until that is complete. */
+    /** Each step through the range loads this many entries of the {@link ExpiryIndex}, until that is complete. */
     private static final int LOADS_OF_STEP = 64;
 
     private static final int VALUE_BYTES_MAX = 16 << 10;

@@ -65,7 +65,7 @@ public final class LargeValues {
                 read.value());
     }
 
-    /** A page without large values ends after so many bytes. Each page may read the period again, so long ones pay. */
+    /** A page without large values ends after this many bytes. Each page may read the period again, so long ones pay. */
     static long pageBytes(DiffQuery query) {
         return Math.max(PAGE_BYTES_MIN, (long) BYTES_OF_RECORD * query.limit());
     }

@@ -81,7 +81,7 @@ public final class ErasureQueue {
         return overwriteLock;
     }
 
-    /** Sets who is told after values were overwritten. */
+    /** Sets the listener that is called after values were overwritten. */
     public void onOverwrite(Runnable listener) {
         onOverwrite = listener;
     }

@@ -88,6 +88,7 @@ final class InteractiveTest {
                         commit
                         begin
                         delete ada -t accounts
+                        delete --prefix b -t accounts --yes
                         rollback
                         scan -t accounts -o csv
                         begin
@@ -107,6 +108,7 @@ final class InteractiveTest {
                 Transaction committed in block 3
                 Transaction begun
                 Successfully deleted key in the open transaction
+                Successfully deleted 1 key in the open transaction
                 Transaction rolled back
                 key,value,encoding,table,sequence_number,state
                 ada,75,text,accounts,4,present

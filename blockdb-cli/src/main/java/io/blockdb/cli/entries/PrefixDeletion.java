@@ -50,6 +50,7 @@ public final class PrefixDeletion {
     private final byte[] prefix;
     private final KeyRange range;
     private long deleted;
+    private boolean uncommitted;
 
     /** What will be deleted: the number of keys, as of a moment. */
     private record Plan(Cut cut, long keys) {}
@@ -86,7 +87,8 @@ public final class PrefixDeletion {
                     .line(
                             deleted == 0
                                     ? "There was nothing to delete"
-                                    : "Successfully deleted " + CountFormat.format(deleted, "key"));
+                                    : "Successfully deleted " + CountFormat.format(deleted, "key")
+                                            + (uncommitted ? " in the open transaction" : ""));
         }
         return ExitCode.DONE;
     }
@@ -150,7 +152,7 @@ public final class PrefixDeletion {
             WriteBatch batch = new WriteBatch();
             left.forEach(key -> batch.delete(table, key));
             try {
-                db.write(batch);
+                uncommitted = db.write(batch).height() < 0;
                 return left.size();
             } catch (RefusedException e) {
                 if (e.reason() != RefusedException.Reason.KEY_ABSENT) {

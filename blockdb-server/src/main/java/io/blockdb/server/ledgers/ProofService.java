@@ -180,8 +180,8 @@ public final class ProofService {
      */
     private static boolean seesValue(Caller caller, TableName table) {
         boolean reads = caller.mayRead(table);
-        if (!reads) {
-            caller.requireAudit();
+        if (!reads && !caller.mayAudit()) {
+            caller.requireRead(table);
         }
         return reads;
     }

@@ -80,6 +80,10 @@ public final class BucketAudit implements BucketScanner.Sink {
         try {
             found = last > (found == null ? -1 : found.number()) ? objects.point(last, LENGTH_MAX) : found;
         } catch (CorruptionException e) {
+            if (objects.lastPoint() > last) {
+                findNewest(); // A server has packed and deleted the point since it was listed.
+                return;
+            }
             if (!salvage) {
                 throw refused(objects, e);
             }

@@ -613,7 +613,7 @@
               <goals>
                 <goal>makeBom</goal>
               </goals>
-              <phase>package</phase>
+              <phase>prepare-package</phase>
               <configuration>
                 <outputFormat>json</outputFormat>
                 <outputName>${project.artifactId}.cdx</outputName>

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** The verifiers and a member of a cluster with shards. */
 @Tag("full")
@@ -19,6 +20,22 @@ final class ShardConformanceTest extends ConformanceContract {
     @Override
     void start(World fresh) throws Exception {
         fresh.startWithShards();
+    }
+
+    /** It verifies with the Java client, which faces these lies in CI. */
+    @Override
+    @Test
+    @Tag("soak")
+    void commandLine() throws Exception {
+        super.commandLine();
+    }
+
+    /** It verifies with the JavaScript client, which faces these lies in CI. */
+    @Override
+    @Test
+    @Tag("soak")
+    void console() throws Exception {
+        super.console();
     }
 
     /** Transactions over both shards give all accounts one amount. A proved list must never have two. */

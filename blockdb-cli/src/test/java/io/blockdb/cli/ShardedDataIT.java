@@ -26,10 +26,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The data commands give the same results on three shards as on a single server. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("full")
 class ShardedDataIT {
     private static final int KEYS = 12;
@@ -236,7 +238,7 @@ class ShardedDataIT {
         find("Shard 2, ledger", on(sharded, "backup all").done());
         Path backup = folder.resolve("backups/all");
         Path restored = folder.resolve("restored");
-        StringBuilder restore = new StringBuilder("restore " + backup);
+        StringBuilder restore = new StringBuilder("restore --detached " + backup);
         for (int shard = 0; shard < 3; shard++) {
             Path ledger = backup.resolve("shard-" + shard);
             Path proofs = folder.resolve("proofs" + shard);

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param options how the database is opened
  * @param credentials a shared secret or a certificate; null: connections between members are neither encrypted nor checked
  * @param open whether the Raft port may listen beyond the loopback address without credentials
+ * @param policy how the program protects the data from its clients. The others see it as {@link MemberStatus#policy}
  */
 public record MemberConfig(
         String nodeId,
@@ -37,7 +38,8 @@ public record MemberConfig(
         Path directory,
         Options options,
         @Nullable MemberCredentials credentials,
-        boolean open) {
+        boolean open,
+        String policy) {
     /** Leaves this member's own address out of the list, and gives the options an {@link AgreedClock}. */
     public MemberConfig {
         peers = peers.stream().filter(peer -> !peer.equals(raftAddress)).toList();
@@ -72,19 +74,44 @@ public record MemberConfig(
                 directory,
                 options,
                 null,
-                false);
+                false,
+                "");
     }
 
     /** The same member with a secret. */
     public MemberConfig withSecret(ClusterSecret value) {
         return new MemberConfig(
-                nodeId, host, raftPort, raftAddress, httpAddress, peers, join, times, directory, options, value, open);
+                nodeId,
+                host,
+                raftPort,
+                raftAddress,
+                httpAddress,
+                peers,
+                join,
+                times,
+                directory,
+                options,
+                value,
+                open,
+                policy);
     }
 
     /** The same member with another database. */
     MemberConfig at(Path data, Options how) {
         return new MemberConfig(
-                nodeId, host, raftPort, raftAddress, httpAddress, peers, join, times, data, how, credentials, open);
+                nodeId,
+                host,
+                raftPort,
+                raftAddress,
+                httpAddress,
+                peers,
+                join,
+                times,
+                data,
+                how,
+                credentials,
+                open,
+                policy);
     }
 
     /** The same member with other times. */
@@ -101,6 +128,7 @@ public record MemberConfig(
                 directory,
                 options,
                 credentials,
-                open);
+                open,
+                policy);
     }
 }

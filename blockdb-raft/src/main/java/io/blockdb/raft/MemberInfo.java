@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  * @param upgraded ids in Raft of the members that it knows to be upgraded, its own included; empty from an older release
  * @param level the highest level of the rules that it can apply
  * @param server its time and condition
+ * @param policy as {@link MemberConfig#policy}; empty from an older release
  */
 record MemberInfo(
         String nodeId,
@@ -64,7 +65,8 @@ record MemberInfo(
         Details details,
         List<String> upgraded,
         int level,
-        ServerState server) {
+        ServerState server,
+        String policy) {
     /** Releases that do not say their level know none above this. Members need no leave to raise it that far. */
     static final int UNSAID_LEVEL = 5;
 
@@ -142,7 +144,8 @@ record MemberInfo(
                 details,
                 upgraded,
                 ShardLedger.HIGHEST_LEVEL,
-                host.state());
+                host.state(),
+                config.policy());
     }
 
     /** Whether it is a member, and not another server at its address. An older release tells only its name. */
@@ -190,6 +193,7 @@ record MemberInfo(
         text(out, String.join(" ", upgraded));
         out.u8(level);
         WireCodec.write(out, ServerState.class, server);
+        text(out, policy);
         return out.toBytes();
     }
 
@@ -225,7 +229,8 @@ record MemberInfo(
                 in.remaining() > 0 ? in.u8() : UNSAID_LEVEL,
                 in.remaining() > 0 && WireCodec.read(in, ServerState.class) instanceof ServerState server
                         ? server
-                        : ServerState.UNKNOWN);
+                        : ServerState.UNKNOWN,
+                in.remaining() > 0 ? text(in) : "");
     }
 
     private static void text(ByteWriter out, String text) {
@@ -234,6 +239,6 @@ record MemberInfo(
     }
 
     private static String text(ByteReader in) throws CorruptionException {
-        return new String(in.bytes(in.varint(1 << 16, "a text")), UTF_8);
+        return new String(in.bytes(in.varint(1 << 22, "a text")), UTF_8);
     }
 }

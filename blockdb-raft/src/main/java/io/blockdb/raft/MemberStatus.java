@@ -22,6 +22,7 @@ import org.apache.ratis.protocol.RaftPeer;
  * @param self whether it is the member that was asked
  * @param problem why it does not serve or is not up to date; empty if it is well
  * @param condition what else needs repair on its server
+ * @param policy its last {@link MemberConfig#policy}; empty if it never answered, or runs an older release
  */
 public record MemberStatus(
         String nodeId,
@@ -38,7 +39,8 @@ public record MemberStatus(
         boolean reachable,
         boolean self,
         String problem,
-        MemberCondition condition) {
+        MemberCondition condition,
+        String policy) {
     /** The problem of a member that cannot be reached. */
     public static final String SILENT = "it does not answer. Start it, check its network, or remove it if it is lost";
 
@@ -58,6 +60,7 @@ public record MemberStatus(
                 false,
                 false,
                 problem,
-                MemberCondition.NONE);
+                MemberCondition.NONE,
+                "");
     }
 }

@@ -197,7 +197,8 @@ final class PeerDirectory {
                 reachable,
                 self,
                 reachable ? info.details().problem() : silence,
-                reachable ? info.server().condition() : MemberCondition.NONE);
+                reachable ? info.server().condition() : MemberCondition.NONE,
+                info.policy());
     }
 
     /** Name of the member with a Raft address, empty if there is none. */

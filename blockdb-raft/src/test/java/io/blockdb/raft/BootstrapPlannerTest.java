@@ -35,7 +35,8 @@ class BootstrapPlannerTest {
                 MemberInfo.Details.UNKNOWN,
                 List.of(),
                 MemberInfo.UNSAID_LEVEL,
-                MemberInfo.ServerState.UNKNOWN);
+                MemberInfo.ServerState.UNKNOWN,
+                "");
     }
 
     private static MemberInfo empty(String id) {

@@ -53,7 +53,8 @@ class FailingFollowerTest {
                     members.directory(name),
                     Members.OPTIONS,
                     null,
-                    false));
+                    false,
+                    ""));
         }
         members.awaitSettled();
         members.makeLeader("a");

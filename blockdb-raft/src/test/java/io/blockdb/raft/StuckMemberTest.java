@@ -81,7 +81,8 @@ class StuckMemberTest {
                 members.directory("c"),
                 disk.options(),
                 null,
-                false));
+                false,
+                ""));
     }
 
     private void fill(int megabytes) throws IOException {

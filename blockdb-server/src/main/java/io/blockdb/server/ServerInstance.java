@@ -8,7 +8,6 @@ import io.blockdb.db.Timings;
 import io.blockdb.io.Environment;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.anchors.WitnessSetup;
-import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.FileDescriptorBudget;
 import io.blockdb.server.config.NetworkExposure;
@@ -27,6 +26,7 @@ import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.net.SharedPortResources;
+import io.blockdb.server.node.AccessPolicy;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.MemberCertificateLoader;
 import io.blockdb.server.node.MemberNode;
@@ -117,13 +117,17 @@ record ServerInstance(
         try {
             AtomicReference<@Nullable Certificates> shown = new AtomicReference<>(certificates);
             watchCertificates(shown, node, duties, metrics, warnings);
-            if (config.clustered() && !config.get(AuthSettings.ENABLED)) {
-                var unused = node.opened().thenRun(() -> warnOfIgnoredRights(node, warnings));
-            }
             AnchorScheduler anchors = new AnchorScheduler(config, node, environment, witnesses.anchors(), duties);
             anchors.bindTo(metrics, warnings);
             CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.steady(), clock);
             authenticator.start(duties.ofServer());
+            if (config.clustered()) {
+                AccessPolicy own = AccessPolicy.of(config);
+                warnings.derive("weaker_settings", () -> own.weakness(node.majorityPolicy()));
+                var unused = node.opened().thenRun(() -> warnOfIgnoredRights(node, authenticator, warnings));
+                new AdminRecovery(node, config.get(DatabaseSettings.DATA_DIR), authenticator.trail())
+                        .start(duties.ofServer());
+            }
             MonitoringSources monitoring =
                     new MonitoringSources(metrics, warnings, anchors, Version.number(), System.nanoTime());
             OpenTransactions transactions = new OpenTransactions(node, config, memory);
@@ -206,14 +210,16 @@ record ServerInstance(
                 config.get(DatabaseSettings.DISK_WATERMARK));
     }
 
-    /** One member without authentication opens the whole cluster. The first admin is older than the cluster. */
-    private static void warnOfIgnoredRights(Node node, Warnings warnings) {
+    /** The first admin is usually older than the cluster. */
+    private static void warnOfIgnoredRights(Node node, CallerAuthenticator authenticator, Warnings warnings) {
         try {
-            if (node.principals().list().stream().anyMatch(Principal::isAdmin)) {
-                warnings.raise(
+            if (!authenticator.enabled() && node.principals().list().stream().anyMatch(Principal::isAdmin)) {
+                warnings.derive(
                         "rights_ignored",
-                        "the cluster has an admin, but authentication is off on this member, so anybody"
-                                + " who reaches it can read and write. Set auth.enabled = true on every member");
+                        () -> authenticator.enabled()
+                                ? ""
+                                : "the cluster has an admin, but authentication is off on this member, so anybody"
+                                        + " who reaches it can read and write. Set auth.enabled = true on every member");
             }
         } catch (IOException e) {
             LoggerFactory.getLogger(ServerInstance.class)

@@ -65,6 +65,7 @@ class ArchitectureTest {
             "nodeId",
             "leaderId",
             "otherLeader",
+            "isUpgraded",
             "ledgerId",
             "openings",
             "ask",

@@ -38,11 +38,12 @@ public final class HttpAuthorizer {
     public static RequestMetadata facts(Context ctx) {
         RequestMetadata known = ctx.attribute(FACTS);
         if (known == null) {
+            String relayed = HttpForwarder.relayed(ctx, HttpForwarder.SOURCE);
             known = new RequestMetadata(
                     RequestIds.of(ctx),
                     ctx.method().name(),
                     KeyPath.shown(ctx.path()),
-                    Request.getRemoteAddr(JettyAccess.request(ctx)),
+                    relayed == null ? Request.getRemoteAddr(JettyAccess.request(ctx)) : relayed,
                     ctx.header("Authorization"));
             ctx.attribute(FACTS, known);
         }

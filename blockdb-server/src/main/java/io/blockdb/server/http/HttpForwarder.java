@@ -40,8 +40,10 @@ public final class HttpForwarder {
     /** In the answer to a write, the member that leads its ledger, if that is another one. */
     public static final String LEADER = "X-BlockDB-Leader";
 
-    /** Counts only in a request from the connector in memory. */
+    /** These count only in a request from the connector in memory. */
     private static final String PRINCIPAL = "X-BlockDB-Principal";
+
+    static final String SOURCE = "X-BlockDB-Source";
 
     private static final List<String> ASKED = List.of("Accept", "If-None-Match");
     private static final List<String> ANSWERED = List.of(
@@ -81,7 +83,12 @@ public final class HttpForwarder {
 
     /** The principal for which a member has passed on a request: empty for none, and null if it comes from a client. */
     public static @Nullable String principal(Context ctx) {
-        String named = ctx.header(PRINCIPAL);
+        return relayed(ctx, PRINCIPAL);
+    }
+
+    /** What a member says about the client for which it has passed on a request. Null if that comes from a client. */
+    static @Nullable String relayed(Context ctx, String header) {
+        String named = ctx.header(header);
         return named != null
                         && JettyAccess.request(ctx).getConnectionMetaData().getConnector() instanceof LocalConnector
                 ? named
@@ -99,6 +106,7 @@ public final class HttpForwarder {
         StringJoiner head = new StringJoiner("\r\n", "", "\r\n\r\n")
                 .add((reads ? "GET " : "POST ") + ctx.path() + query + " HTTP/1.0")
                 .add(PRINCIPAL + ": " + HttpArguments.guard(ctx).caller().id())
+                .add(SOURCE + ": " + HttpAuthorizer.facts(ctx).source())
                 .add(RequestIds.HEADER + ": " + RequestIds.of(ctx))
                 .add("Content-Length: " + body.length);
         ASKED.stream()

@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Works out the {@link ClusterHealth} from what the members have said. */
 final class ClusterHealthBuilder {
@@ -24,11 +26,13 @@ final class ClusterHealthBuilder {
 
     private final List<Problem> problems = new ArrayList<>();
     private final Map<String, MemberStatus> servers = new HashMap<>();
+    private final AccessPolicy policy;
     private boolean available = true;
     private int lossesSurvived = Integer.MAX_VALUE;
 
     private ClusterHealthBuilder(List<MemberStatus> members) {
         members.forEach(member -> servers.put(member.nodeId(), member));
+        policy = Objects.requireNonNullElse(AccessPolicy.ofMajority(members), AccessPolicy.NONE);
     }
 
     /** Of a cluster with one ledger. */
@@ -90,9 +94,12 @@ final class ClusterHealthBuilder {
             } else {
                 problems.add(new Problem(shard, voter.getKey(), fault));
             }
-            if (!condition.warning().isEmpty()) {
-                problems.add(new Problem(shard, voter.getKey(), condition.warning()));
-            }
+            String weakness = server == null || server.policy().isEmpty()
+                    ? ""
+                    : AccessPolicy.parse(server.policy()).weakness(policy);
+            Stream.of(condition.warning(), weakness)
+                    .filter(warning -> !warning.isEmpty())
+                    .forEach(warning -> problems.add(new Problem(shard, voter.getKey(), warning)));
         }
         int majority = voters.size() / 2 + 1;
         available &= hasLeader;

@@ -48,6 +48,11 @@ public final class MemberNode extends ReplicaNode {
     private volatile Function<byte[], CompletableFuture<byte[]>> answers =
             question -> CompletableFuture.failedFuture(new UnavailableException("this server is starting"));
 
+    private volatile Vote vote = new Vote(List.of(), AccessPolicy.NONE);
+
+    /** The policy of the majority, and the answers that it was worked out from. */
+    private record Vote(List<MemberStatus> members, AccessPolicy policy) {}
+
     private MemberNode(ServerConfig config, Options options) {
         super(
                 config,
@@ -86,7 +91,7 @@ public final class MemberNode extends ReplicaNode {
             started.answerWith(this::answer);
             started.reportFault(this::fault);
             member = started;
-            for (String reason = started.waitingFor(); !reason.isEmpty(); reason = started.waitingFor()) {
+            for (String reason = awaited(started); !reason.isEmpty(); reason = awaited(started)) {
                 if (stopped) {
                     throw new UnavailableException("the server is stopping");
                 }
@@ -101,6 +106,40 @@ public final class MemberNode extends ReplicaNode {
             waitingFor = "this server cannot become a member of the cluster: " + e.getMessage();
             entered.completeExceptionally(e);
         }
+    }
+
+    /** A member serves no client before it knows what the majority demands. */
+    private String awaited(RaftMember started) {
+        String reason = started.waitingFor();
+        return reason.isEmpty() && !count(started.members())
+                ? "waiting until a majority of the members has told its settings for authentication"
+                : reason;
+    }
+
+    /** Without the answers of a majority, the last result stands, and this returns false. */
+    private synchronized boolean count(List<MemberStatus> members) {
+        AccessPolicy policy = AccessPolicy.ofMajority(members);
+        vote = new Vote(members, policy == null || policy.equals(vote.policy()) ? vote.policy() : policy);
+        return policy != null;
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // Each round of questions makes a new list.
+    public AccessPolicy majorityPolicy() {
+        RaftMember held = member;
+        if (held != null && entered.isDone() && held.recentMembers() != vote.members()) {
+            count(held.recentMembers());
+        }
+        return vote.policy();
+    }
+
+    @Override
+    public boolean isUpgraded(String otherNode) {
+        RaftMember held = member;
+        return held != null
+                && held.recentMembers().stream()
+                        .anyMatch(each -> each.nodeId().equals(otherNode)
+                                && !each.policy().isEmpty());
     }
 
     @Override

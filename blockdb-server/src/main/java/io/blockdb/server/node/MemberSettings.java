@@ -59,7 +59,8 @@ final class MemberSettings {
                 config.get(DatabaseSettings.DATA_DIR),
                 options,
                 credentials(config, certificate),
-                true); // Whether it may be unprotected was decided when the server started (Exposure).
+                true, // Whether it may be unprotected was decided when the server started (Exposure).
+                AccessPolicy.of(config).text());
     }
 
     /** What this server shows to other members; null for nothing. */

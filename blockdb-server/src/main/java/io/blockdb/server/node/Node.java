@@ -155,6 +155,16 @@ public interface Node extends Replica, AutoCloseable {
         return ClusterHealth.ALONE;
     }
 
+    /** What the majority of the cluster demands. The members are asked every few seconds. */
+    default AccessPolicy majorityPolicy() {
+        return AccessPolicy.NONE;
+    }
+
+    /** Whether another member is known to run a release after 0.2.0. */
+    default boolean isUpgraded(String otherNode) {
+        return false;
+    }
+
     /** From now on the other members do not count on this one. It still finishes its requests. */
     default void announceStop() {}
 

@@ -170,6 +170,9 @@ final class RedisClientState {
                     && login.end() <= services.gate().calendar().millis()) {
                 loggedOut("the token has expired");
             }
+            if (!isAdmitted() && !authenticator.enabled()) {
+                login = anonymousLogin();
+            }
             Caller unused = guard().now();
         } catch (UnauthorizedException e) {
             loggedOut(String.valueOf(e.getMessage()));

@@ -80,6 +80,10 @@ public final class AccessGuard {
 
     Rights rights() throws IOException {
         Rights known = rights;
+        if (!authenticator.allows(known.caller)) {
+            throw new UnauthorizedException(
+                    "the cluster has stricter settings for authentication now: log in again", known.caller.id());
+        }
         if (known.caller.principal() == null) {
             return known;
         }
@@ -109,7 +113,7 @@ public final class AccessGuard {
      */
     public CompletableFuture<Caller> confirm(Consistency consistency, long maxLagMillis) {
         return caller().principal() == null
-                ? CompletableFuture.completedFuture(caller())
+                ? Task.now(this::now)
                 : Task.after(
                         Task.start(() -> node.awaitCurrent(consistency, maxLagMillis)),
                         threads,

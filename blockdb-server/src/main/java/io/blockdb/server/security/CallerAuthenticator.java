@@ -7,6 +7,7 @@ import io.blockdb.db.Principals;
 import io.blockdb.db.duty.Duties;
 import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.OidcSettings;
+import io.blockdb.server.node.AccessPolicy;
 import io.blockdb.server.node.Node;
 import io.blockdb.settings.SettingValues;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -51,19 +53,45 @@ public final class CallerAuthenticator {
     /** Maximum length of the header: enough for a provider's token that lists many groups. */
     private static final int HEADER_LENGTH_MAX = 32 << 10;
 
-    private final SettingValues config;
+    private final AccessPolicy own;
     private final Node node;
     private final InstantSource clock;
     private final InstantSource calendar;
-    private final LoginSessions sessions;
-    private final Lockout pairs;
-    private final Lockout sources;
-    private final Lockout names;
     private final VerifiedPasswordCache verified = new VerifiedPasswordCache();
     private final Semaphore hashing;
     private final ReadLog reads;
     private final @Nullable SingleSignOn signOn;
     private final AuditTrail trail = new AuditTrail();
+    private volatile Rules rules;
+
+    /**
+     * The policy in force, with the sessions and lockouts that follow it.
+     *
+     * @param majority the policy of the majority that it was made for
+     */
+    private record Rules(
+            AccessPolicy majority,
+            AccessPolicy policy,
+            Set<String> logged,
+            LoginSessions sessions,
+            Lockout pairs,
+            Lockout sources,
+            Lockout names) {
+        static Rules of(AccessPolicy majority, AccessPolicy policy) {
+            int failures = policy.number(AuthSettings.LOCKOUT_FAILURES);
+            Duration first = policy.time(AuthSettings.LOCKOUT_TIME);
+            Duration longest = policy.time(AuthSettings.LOCKOUT_TIME_MAX);
+            Duration fading = longest.dividedBy(failures);
+            return new Rules(
+                    majority,
+                    policy,
+                    policy.loggedTables(),
+                    new LoginSessions(policy.time(AuthSettings.SESSION_DURATION)),
+                    new Lockout(failures, first, longest),
+                    new Lockout(SOURCE_FACTOR * failures, first, longest, fading),
+                    new Lockout(PRINCIPAL_FACTOR * failures, first, longest, fading));
+        }
+    }
 
     /** A gate that uses one clock for everything. */
     public CallerAuthenticator(SettingValues config, Node node, InstantSource clock) {
@@ -78,23 +106,47 @@ public final class CallerAuthenticator {
      * @param calendar the current time, which decides whether tokens have expired
      */
     public CallerAuthenticator(SettingValues config, Node node, InstantSource clock, InstantSource calendar) {
-        this.config = config;
         this.node = node;
         this.clock = clock;
         this.calendar = calendar;
-        this.sessions = new LoginSessions(config.get(AuthSettings.SESSION_DURATION));
-        int failures = config.get(AuthSettings.LOCKOUT_FAILURES);
-        Duration first = config.get(AuthSettings.LOCKOUT_TIME);
-        Duration longest = config.get(AuthSettings.LOCKOUT_TIME_MAX);
-        this.pairs = new Lockout(failures, first, longest);
-        Duration fading = longest.dividedBy(failures);
-        this.sources = new Lockout(SOURCE_FACTOR * failures, first, longest, fading);
-        this.names = new Lockout(PRINCIPAL_FACTOR * failures, first, longest, fading);
+        this.own = AccessPolicy.of(config);
+        this.rules = Rules.of(own, own);
         this.hashing = new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
-        this.reads = new ReadLog(config.get(AuthSettings.AUDIT_READS));
+        this.reads = new ReadLog(
+                () -> rules().logged(), config.get(AuthSettings.AUDIT_FILE).isPresent());
         this.signOn = config.get(OidcSettings.ISSUER)
                 .map(issuer -> new SingleSignOn(issuer, config, clock, calendar))
                 .orElse(null);
+    }
+
+    /** This server's settings, or the stricter ones of the majority. If they change, the sessions end. */
+    private Rules rules() {
+        Rules known = rules;
+        return known.majority().equals(node.majorityPolicy()) ? known : follow(node.majorityPolicy());
+    }
+
+    private synchronized Rules follow(AccessPolicy majority) {
+        AccessPolicy policy = own.atLeast(majority);
+        Rules was = rules;
+        rules = policy.equals(was.policy())
+                ? new Rules(majority, policy, was.logged(), was.sessions(), was.pairs(), was.sources(), was.names())
+                : Rules.of(majority, policy);
+        return rules;
+    }
+
+    private AccessPolicy policy() {
+        return rules().policy();
+    }
+
+    /** Whether the policy still allows the way in which a caller was admitted. */
+    boolean allows(Caller caller) {
+        if (caller == Caller.ANYBODY) {
+            return !enabled();
+        }
+        if (caller == Caller.READER) {
+            return !enabled() || !policy().isOn(AuthSettings.REQUIRE_AUTH_FOR_READS);
+        }
+        return !"".equals(caller.proof().token()) || acceptsPasswords();
     }
 
     /** Starts the duties of single sign-on and of the log of reads, as far as these are switched on. */
@@ -131,17 +183,17 @@ public final class CallerAuthenticator {
 
     /** Whether callers must authenticate. */
     public boolean enabled() {
-        return config.get(AuthSettings.ENABLED);
+        return policy().isOn(AuthSettings.ENABLED);
     }
 
     /** Whether callers may authenticate with a password. */
     public boolean acceptsPasswords() {
-        return config.get(AuthSettings.PASSWORDS);
+        return policy().isOn(AuthSettings.PASSWORDS);
     }
 
     /** PBKDF2 iterations for new passwords. */
     public int passwordRounds() {
-        return config.get(AuthSettings.PASSWORD_ROUNDS);
+        return policy().number(AuthSettings.PASSWORD_ROUNDS);
     }
 
     public ReadLog reads() {
@@ -162,12 +214,12 @@ public final class CallerAuthenticator {
      * @throws IOException if the principals cannot be read
      */
     public Caller admit(RequestMetadata facts, boolean reading) throws IOException {
-        if (!config.get(AuthSettings.ENABLED)) {
+        if (!enabled()) {
             return Caller.ANYBODY;
         }
         String header = facts.authorization();
         if (header == null) {
-            if (reading && !config.get(AuthSettings.REQUIRE_AUTH_FOR_READS)) {
+            if (reading && !policy().isOn(AuthSettings.REQUIRE_AUTH_FOR_READS)) {
                 return Caller.READER;
             }
             throw new UnauthorizedException("authentication is required: send a token (Authorization: Bearer …)"
@@ -185,7 +237,7 @@ public final class CallerAuthenticator {
      */
     public Caller forwardedCaller(String principal) throws IOException {
         if (principal.isEmpty()) {
-            return config.get(AuthSettings.ENABLED) ? Caller.NOBODY : Caller.ANYBODY;
+            return enabled() ? Caller.NOBODY : Caller.ANYBODY;
         }
         Caller.AuthenticationBasis proof = new Caller.AuthenticationBasis(null, -1, entries());
         Principal known = node.principals().find(principal);
@@ -215,6 +267,9 @@ public final class CallerAuthenticator {
     public @Nullable Caller reauthenticate(RequestMetadata facts, Caller caller) throws IOException {
         Principal known = caller.principal();
         String header = facts.authorization();
+        if (!allows(caller)) {
+            return null;
+        }
         if (known == null) {
             return caller;
         }
@@ -259,11 +314,11 @@ public final class CallerAuthenticator {
         Principal principal = byToken(shown);
         if (principal == null) {
             Instant now = clock.instant();
-            checkNotLocked(sources, ClientAddressGroups.of(facts.source()), now);
+            checkNotLocked(rules().sources(), ClientAddressGroups.of(facts.source()), now);
             // A token that was valid once is not a guess. A program that still uses an expired one must not lock out a
             // user who logs in again.
             if (!LoginSessions.isToken(shown) && TokenText.parse(shown) == null) {
-                sources.failed(ClientAddressGroups.of(facts.source()), now);
+                rules().sources().failed(ClientAddressGroups.of(facts.source()), now);
             }
             throw new UnauthorizedException("the token is unknown, expired or revoked");
         }
@@ -274,7 +329,7 @@ public final class CallerAuthenticator {
     private @Nullable Principal byToken(String shown) throws IOException {
         Principals principals = node.principals();
         if (LoginSessions.isToken(shown)) {
-            LoginSessions.Session session = sessions.find(shown, clock.instant());
+            LoginSessions.Session session = rules().sessions().find(shown, clock.instant());
             return session == null ? null : principalIfUnchanged(principals, session.principal(), session.credential());
         }
         if (signOn != null && SingleSignOn.isToken(shown)) {
@@ -320,12 +375,13 @@ public final class CallerAuthenticator {
      */
     public Login login(RequestMetadata facts, String name, String password) throws IOException {
         Principals.Proven proven = byPassword(facts, name, password);
-        LoginSessions.NewSession opened = sessions.open(proven.principal().id(), proven.credential(), clock.instant());
+        LoginSessions.NewSession opened =
+                rules().sessions().open(proven.principal().id(), proven.credential(), clock.instant());
         trail.done(facts, proven.principal().id(), "logged in");
         return new Login(
                 proven.principal(),
                 opened.token(),
-                micros(calendar.instant().plus(config.get(AuthSettings.SESSION_DURATION))));
+                micros(calendar.instant().plus(policy().time(AuthSettings.SESSION_DURATION))));
     }
 
     /**
@@ -347,7 +403,7 @@ public final class CallerAuthenticator {
         if (header == null || !header.regionMatches(true, 0, "Bearer ", 0, 7)) {
             return false;
         }
-        return sessions.end(header.substring(7).strip());
+        return rules().sessions().end(header.substring(7).strip());
     }
 
     private Principals.Proven byPassword(RequestMetadata facts, String name, String password) throws IOException {
@@ -371,13 +427,12 @@ public final class CallerAuthenticator {
             if (known != null) {
                 return known;
             }
-            Principals.Proven proven = node.principals()
-                    .byPassword(name, password.toCharArray(), config.get(AuthSettings.PASSWORD_ROUNDS));
+            Principals.Proven proven = node.principals().byPassword(name, password.toCharArray(), passwordRounds());
             Instant now = clock.instant();
             if (proven == null) {
-                pairs.failed(pair(name, source), now);
-                sources.failed(source, now);
-                names.failed(limited(name), now);
+                rules().pairs().failed(pair(name, source), now);
+                rules().sources().failed(source, now);
+                rules().names().failed(limited(name), now);
                 Principal claimed = node.principals().named(name);
                 throw new UnauthorizedException("the name or password is wrong", claimed == null ? "" : claimed.id());
             }
@@ -396,7 +451,7 @@ public final class CallerAuthenticator {
      */
     private void succeeded(String name, String source) {
         Instant now = clock.instant();
-        sources.reduceFailures(source, pairs.succeeded(pair(name, source), now), now);
+        rules().sources().reduceFailures(source, rules().pairs().succeeded(pair(name, source), now), now);
     }
 
     /** The result of an earlier check of the same password, if it is still valid. */
@@ -432,9 +487,9 @@ public final class CallerAuthenticator {
 
     private void checkNotLocked(String name, String source) {
         Instant now = clock.instant();
-        checkNotLocked(pairs, pair(name, source), now);
-        checkNotLocked(sources, source, now);
-        checkNotLocked(names, limited(name), now);
+        checkNotLocked(rules().pairs(), pair(name, source), now);
+        checkNotLocked(rules().sources(), source, now);
+        checkNotLocked(rules().names(), limited(name), now);
     }
 
     private static void checkNotLocked(Lockout lockout, String name, Instant now) {

@@ -11,8 +11,8 @@ import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import java.io.UncheckedIOException;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,8 +29,8 @@ public final class ReadLog {
     private static final int BATCH_CHARS_MAX = 64 << 10;
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
-    private final Set<String> tables;
-    private final boolean all;
+    private final Supplier<Set<String>> logged;
+    private final boolean hasFile;
     private volatile @Nullable String failure;
     private final Duty duty =
             new Duty("read_log", "recording reads", this::resume).check(DutyStatus.State.FAILING, () -> failure);
@@ -61,13 +61,14 @@ public final class ReadLog {
         }
     }
 
-    ReadLog(List<String> tables) {
-        this.tables = Set.copyOf(tables);
-        this.all = tables.contains(AuthSettings.ALL_TABLES);
+    /** @param logged the tables. The majority of a cluster may add some, also to a server that has no file */
+    ReadLog(Supplier<Set<String>> logged, boolean hasFile) {
+        this.logged = logged;
+        this.hasFile = hasFile;
     }
 
     void start(Duties duties) {
-        if (!tables.isEmpty()) {
+        if (hasFile) {
             duties.add(duty).start();
         }
     }
@@ -92,8 +93,15 @@ public final class ReadLog {
             byte @Nullable [] key,
             KeyRange range,
             @Nullable StringBuilder deferred) {
-        if (tables.isEmpty() || !(all || table == null || tables.contains(table.toString()))) {
+        Set<String> tables = logged.get();
+        if (tables.isEmpty()
+                || !(table == null || tables.contains(AuthSettings.ALL_TABLES) || tables.contains(table.toString()))) {
             return;
+        }
+        if (!hasFile) {
+            throw new StoreException(
+                    ErrorCode.UNAVAILABLE,
+                    "the other members record this read, but this one has no auth.audit_file. Set it, or ask another member");
         }
         StringBuilder line = deferred == null ? new StringBuilder(160) : deferred;
         line.append("read principal=")

@@ -7,6 +7,7 @@ import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
+import io.blockdb.server.security.RecordedReads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,8 +38,11 @@ final class RelayedRightsTest {
                     .id();
             reader = token(db, readerId);
         }
-        try (ShardedServers cluster =
-                new ShardedServers(temp, 4, Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "true"))) {
+        try (RecordedReads reads = new RecordedReads("open");
+                ShardedServers cluster = new ShardedServers(
+                        temp,
+                        4,
+                        reads.settings(Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "true")))) {
             cluster.growTo(4, admin);
             RunningServer member = cluster.member(IntStream.range(0, 4)
                     .filter(each -> !cluster.holds(each, 1))
@@ -60,6 +64,12 @@ final class RelayedRightsTest {
                             member.get(path, reader, claim).status(),
                             path);
                     assertEquals(401, member.get(path, claim).status(), path);
+                    assertEquals(
+                            200,
+                            member.get(path, admin, "X-BlockDB-Source: elsewhere")
+                                    .status(),
+                            path);
+                    reads.checkAtLeastOnce(path, "", table.equals("open"));
                 }
             }
             assertEquals(403, member.get("/api/v1/scan?table=_parts", admin).status());

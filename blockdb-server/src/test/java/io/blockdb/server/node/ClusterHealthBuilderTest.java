@@ -15,7 +15,7 @@ class ClusterHealthBuilderTest {
         String role = answers ? "CANDIDATE" : "";
         String problem = answers ? "" : MemberStatus.SILENT;
         return new MemberStatus(
-                name, "", "", role, 1, "", 0, "", 0, 0, false, answers, false, problem, MemberCondition.NONE);
+                name, "", "", role, 1, "", 0, "", 0, 0, false, answers, false, problem, MemberCondition.NONE, "");
     }
 
     @Test
@@ -34,7 +34,7 @@ class ClusterHealthBuilderTest {
     @Test
     void aMemberThatDoesNotHearFromTheLeaderIsNamed() {
         MemberStatus leader = new MemberStatus(
-                "a", "", "", "LEADER", 1, "a", 0, "", 0, 0, false, true, true, "", MemberCondition.NONE);
+                "a", "", "", "LEADER", 1, "a", 0, "", 0, 0, false, true, true, "", MemberCondition.NONE, "");
 
         ClusterHealth health = ClusterHealthBuilder.of(List.of(leader, member("b", true)));
 

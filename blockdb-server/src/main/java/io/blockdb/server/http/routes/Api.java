@@ -1,7 +1,6 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.server.anchors.WitnessSetup;
-import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.feed.Feed;
@@ -106,13 +105,7 @@ public record Api(
                         new ActivityResource(targets, ledgers.activity()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new MaintenanceResource(targets, ledgers.maintenance(), ledgers.reports()).routes(),
-                        new HealthResource(
-                                        node,
-                                        monitoring,
-                                        ledgers.reports(),
-                                        ledgers.backup(),
-                                        !config.get(AuthSettings.ENABLED))
-                                .routes(),
+                        new HealthResource(node, monitoring, ledgers.reports(), ledgers.backup(), gate).routes(),
                         new StatsResource(node, monitoring, ledgers.reports()).routes(),
                         new ClusterResource(node, ledgers.members()).routes(),
                         new AuthResource(gate, config).routes(),

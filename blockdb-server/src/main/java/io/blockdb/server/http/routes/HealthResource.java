@@ -15,6 +15,7 @@ import io.blockdb.server.ledgers.ReportService;
 import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeStatus;
+import io.blockdb.server.security.CallerAuthenticator;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -28,10 +29,10 @@ import java.util.Objects;
  *
  * <p>Threading: any thread.
  *
- * @param trusting whether authentication is off, so that anybody may read the errors of the duties
+ * @param gate while authentication is off, anybody may read the errors of the duties
  */
 record HealthResource(
-        Node node, MonitoringSources monitoring, ReportService reports, BackupTask backup, boolean trusting) {
+        Node node, MonitoringSources monitoring, ReportService reports, BackupTask backup, CallerAuthenticator gate) {
     private static final Duration SHARD_PATIENCE = Duration.ofSeconds(1);
 
     List<Route> routes() {
@@ -71,7 +72,7 @@ record HealthResource(
         Stats stats = survey.stats();
         ReportService.DutyReport report = reports.duties(survey, SHARD_PATIENCE);
         List<NodeDuties.Located> duties = report.duties().stream()
-                .map(duty -> trusting ? duty : duty.withoutError())
+                .map(duty -> gate.enabled() ? duty.withoutError() : duty)
                 .toList();
         NodeStatus status = withDuties(withAlarm(node.status()), duties);
         boolean serving = status.readable() && stats != null;

@@ -8,6 +8,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a client asks of a transaction. A member of a cluster sends it to the member that has the transaction.
@@ -18,6 +19,9 @@ import java.io.UncheckedIOException;
  * @param request id of the request, for the log
  */
 record TransactionCall(Action action, String id, byte[] body, String request) {
+    /** Begins the form that tells more of the client. No principal has this id. */
+    private static final String WITH_CLIENT = "client";
+
     /** What a client can do with transactions. */
     enum Action {
         BEGIN,
@@ -56,11 +60,20 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
         }
     }
 
-    /** A call with the id of the principal that makes it. The members have the same principals. */
-    record ForwardedCall(String principal, TransactionCall call) {}
+    /**
+     * A call with the id of the principal that makes it. The members have the same principals.
+     *
+     * @param source the client's address; {@code member} if an older release has passed the call on
+     */
+    record ForwardedCall(String principal, String source, TransactionCall call) {}
 
-    byte[] encode(Caller caller) {
+    /** @param source the client's address; null for the form that an older release can read */
+    byte[] encode(Caller caller, @Nullable String source) {
         return bytes(out -> {
+            if (source != null) {
+                out.writeUTF(WITH_CLIENT);
+                out.writeUTF(source);
+            }
             out.writeUTF(caller.id());
             out.writeUTF(action.name());
             out.writeUTF(id);
@@ -72,12 +85,17 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
     static ForwardedCall decode(byte[] bytes) throws IOException {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
         String principal = in.readUTF();
+        String source = "member";
+        if (principal.equals(WITH_CLIENT)) {
+            source = in.readUTF();
+            principal = in.readUTF();
+        }
         String action = in.readUTF();
         try {
             Action known = Action.valueOf(action);
             String id = in.readUTF();
             String request = in.readUTF();
-            return new ForwardedCall(principal, new TransactionCall(known, id, in.readAllBytes(), request));
+            return new ForwardedCall(principal, source, new TransactionCall(known, id, in.readAllBytes(), request));
         } catch (IllegalArgumentException e) {
             throw new IOException("this member does not know the request " + action + ": update it", e);
         }

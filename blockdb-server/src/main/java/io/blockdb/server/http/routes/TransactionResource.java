@@ -4,6 +4,7 @@ import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpAuthorizer;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.ProblemMapper;
 import io.blockdb.server.http.RequestBodyReader;
@@ -96,19 +97,20 @@ final class TransactionResource {
         }
         String id = ctx.pathParamMap().getOrDefault("tx_id", "");
         TransactionCall call = new TransactionCall(action, id, body, RequestIds.of(ctx));
-        HttpReplies.when(ctx, route(HttpArguments.guard(ctx), call), answer -> {
-            if (answer.retryAfterSeconds() > 0) {
-                ctx.header("Retry-After", Integer.toString(answer.retryAfterSeconds()));
-            }
-            HttpReplies.bytes(
-                    ctx.status(answer.status()),
-                    answer.status() < 400 ? ContentNegotiation.JSON : ProblemMapper.TYPE,
-                    answer.body());
-        });
+        HttpReplies.when(
+                ctx, route(HttpArguments.guard(ctx), HttpAuthorizer.facts(ctx).source(), call), answer -> {
+                    if (answer.retryAfterSeconds() > 0) {
+                        ctx.header("Retry-After", Integer.toString(answer.retryAfterSeconds()));
+                    }
+                    HttpReplies.bytes(
+                            ctx.status(answer.status()),
+                            answer.status() < 400 ? ContentNegotiation.JSON : ProblemMapper.TYPE,
+                            answer.body());
+                });
     }
 
     /** Has the member answer that has the transaction. That member does not see the credential, so it is confirmed here. */
-    private CompletableFuture<Answer> route(AccessGuard guard, TransactionCall call) {
+    private CompletableFuture<Answer> route(AccessGuard guard, String source, TransactionCall call) {
         boolean ofLeader = call.action() == Action.BEGIN || call.action() == Action.LOCKS;
         String holder = ofLeader ? node.leaderId() : OpenTransactions.holder(call.id());
         if (holder == null) {
@@ -118,7 +120,7 @@ final class TransactionResource {
             return calls.answer(guard, call);
         }
         return guard.confirm(Consistency.LINEARIZABLE, 0)
-                .thenCompose(caller -> node.ask(holder, call.encode(caller))
+                .thenCompose(caller -> node.ask(holder, call.encode(caller, node.isUpgraded(holder) ? source : null))
                         .thenCompose(answer -> Task.now(() -> Answer.decode(answer)))
                         .exceptionallyCompose(
                                 failure -> ofLeader ? calls.answer(guard, call) : calls.answerForLost(guard, call)));
@@ -130,7 +132,7 @@ final class TransactionResource {
             TransactionCall.ForwardedCall sent = TransactionCall.decode(question);
             TransactionCall call = sent.call();
             RequestMetadata facts =
-                    new RequestMetadata(call.request(), "POST", path(call.id(), call.action()), "member", null);
+                    new RequestMetadata(call.request(), "POST", path(call.id(), call.action()), sent.source(), null);
             AccessGuard guard = authenticator.guard(
                     facts,
                     authenticator.forwardedCaller(sent.principal()),

@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import java.util.Map;
 import static io.blockdb.testing.Workbooks.number;
 import static io.blockdb.testing.Workbooks.row;
 import static io.blockdb.testing.Workbooks.text;
@@ -63,7 +64,8 @@ final class ImportShapesTest {
                 "--key no --sheet 2 --dry-run --type amount=text",
                 "Sheet:      S2",
                 "\"amount\":\"12.345\"",
-                "failed 0");
+                "without a stored result",
+                "failed 1");
         String options = "--key no --sheet s2 --type amount=number --decimal-comma";
         imports(
                 options,
@@ -146,5 +148,48 @@ final class ImportShapesTest {
         String warning = "1 row has the key of an earlier row (line 4 has that of line 2)";
         imports("--format csv --key id --table t", warning);
         imports("--format csv --key id --table t --restart --dry-run", warning, "Replaces: 2 stored records");
+    }
+
+    private void writeBill(String formula, String before, String mark) throws IOException {
+        String rows = row(text("id"), text("gross")) + row(text("a"), formula) + row(text("b"), number("5", 0));
+        Files.write(
+                file,
+                Workbooks.edited(
+                        Workbooks.of("", List.of(), rows), name -> name, xml -> xml.replace(before, mark + before), Map.of()));
+    }
+
+    @Test
+    void theResultOfAFormulaCountsOnlyIfItWasCalculated() throws IOException {
+        String formula = "<c><f>100*1.19</f><v>0</v></c>";
+        for (String mark : List.of("fullCalcOnLoad='1'", "calcCompleted='0'", "calcMode='manual' calcOnSave='false'")) {
+            writeBill(formula, "</workbook>", "<calcPr " + mark + "/>");
+            for (String type : List.of("", " --type gross=number", " --type gross=text", " --type gross=date", " --value gross")) {
+                imports("--key id --dry-run" + type, "line 2", "recalculate it");
+            }
+            imports("--key id --dry-run", "imported 1,");
+        }
+        writeBill(formula, "</worksheet>", "<sheetCalcPr fullCalcOnLoad='true'/>");
+        imports("--key id", "were not calculated, and nothing was written");
+        writeBill("<c><f t='array' ref='B2:B3'>X</f><v>0</v></c>", "</workbook>", "<calcPr fullCalcOnLoad='1'/>");
+        imports("--key id", "were not calculated, and nothing was written");
+        writeBill(formula, "</workbook>", "<calcPr calcMode='manual' fullCalcOnLoad='0'/>");
+        imports("--key id", "imported 2,");
+    }
+
+    @Test
+    void aNumberOfAWorkbookHasNoDecimalComma() throws IOException {
+        Files.write(
+                file,
+                Workbooks.of(
+                        "",
+                        List.of("@", "00000"),
+                        row(text("id"), text("amount"), text("code"))
+                                + row(text("a"), number("12.375", 1), number("12.375", 1))
+                                + row(text("b"), number("-1.125", 2), number("7", 2))
+                                + row(text("c"), text("1.200,50"), text("x"))));
+        imports("--key id --type amount=number --decimal-comma", "imported 3,");
+        has("a", "{'id':'a','amount':12.375,'code':'12.375'}");
+        has("b", "{'id':'b','amount':-1.125,'code':'00007'}");
+        has("c", "{'id':'c','amount':1200.50,'code':'x'}");
     }
 }

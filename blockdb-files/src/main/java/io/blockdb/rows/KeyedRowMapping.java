@@ -1,5 +1,6 @@
 package io.blockdb.rows;
 
+import io.blockdb.xlsx.Workbook;
 import io.blockdb.base.TableName;
 import io.blockdb.input.KeyTemplate;
 import io.blockdb.input.Utf8;
@@ -91,7 +92,8 @@ final class KeyedRowMapping implements RowMapping {
         header.check(row);
         for (TypedColumn column : typed) {
             // The decimal mark is that of texts. A number of a workbook has none.
-            boolean exact = column.type() == ColumnType.NUMBER && kind(row, column.index()) == CellKind.NUMBER;
+            CellKind kind = kind(row, column.index());
+            boolean exact = column.type() == ColumnType.NUMBER && (kind == CellKind.NUMBER || kind == CellKind.NUMBER_AS_TEXT);
             converted[column.index()] = exact ? row.text(column.index()) : column.convert(row);
         }
         byte[] key = WriteLimits.key(key(row));
@@ -102,11 +104,11 @@ final class KeyedRowMapping implements RowMapping {
     /** @throws UsageException if the cell has no value that could be stored */
     private CellKind kind(DelimitedInput row, int column) {
         CellKind kind = kinds.of(row.line(), column);
-        if (kind == CellKind.ERROR) {
+        if (kind == CellKind.ERROR || kind == CellKind.UNCALCULATED) {
             String cell = String.valueOf(row.text(column));
             throw new UsageException("column '" + header.names().get(column) + "': expected a value, found "
-                    + (cell.startsWith("=")
-                            ? "a formula without a stored result: open the workbook in Excel or LibreOffice, and save it"
+                    + (kind == CellKind.UNCALCULATED
+                            ? "a formula without a stored result that was calculated: " + Workbook.RECALCULATE
                             : "the error " + Cells.shown(cell)
                                     + ": correct the cell, or make the column text with --type"));
         }
@@ -158,7 +160,7 @@ final class KeyedRowMapping implements RowMapping {
                 continue;
             }
             CellKind kind = kind(row, i);
-            if (kind != CellKind.TEXT) {
+            if (kind != CellKind.TEXT && kind != CellKind.NUMBER_AS_TEXT) {
                 text.append(kind == CellKind.EMPTY ? "null" : String.valueOf(row.text(i)));
                 continue;
             }

@@ -47,6 +47,8 @@ record CellFormat(
     private static final Pattern ID_PLACES = Pattern.compile("\\(?0[- /()0]*0|0[- #0]*#|#+000+");
     private static final Pattern LITERAL_ZERO = Pattern.compile("(\\\\0|\"0+\")[#0]+");
     private static final Pattern CURRENCY = Pattern.compile("\\[\\$([^-\\]]+)|([A-Z]*\\p{Sc})|([A-Z]{3})");
+    private static final Pattern LITERAL = Pattern.compile("\"[^\"]*\"|[\\\\_*].|\\[[^]]*]|\\P{ASCII}| ");
+    private static final Pattern WORD = Pattern.compile("\\p{L}[\\p{L}\\p{M}]*+\\.?+(?![^:]*:)");
     private static final Set<String> CURRENCY_CODES = Currency.getAvailableCurrencies().stream()
             .map(Currency::getCurrencyCode)
             .collect(Collectors.toUnmodifiableSet());
@@ -129,7 +131,12 @@ record CellFormat(
                 return found.group(1) == null ? found.group() : found.group(1);
             }
         }
-        return "";
+        // No list has all signs such as kr and zł. So any word beside the number counts, unless a colon makes it a label.
+        Matcher word = WORD.matcher(LITERAL.matcher(code)
+                .results()
+                .map(part -> part.group().matches("[\\[_*].+") ? " " : part.group().replaceAll("[\"\\\\]", ""))
+                .collect(Collectors.joining()));
+        return word.find() ? word.group() : "";
     }
 
     /**
@@ -149,11 +156,9 @@ record CellFormat(
                     currency);
         }
         if (category == Category.ID) {
-            return new Sheet.Cell(
-                    CellKind.TEXT,
-                    number.signum() < 0 || number.scale() > 0
-                            ? number.toPlainString()
-                            : padded(number.toPlainString()));
+            return number.signum() < 0 || number.scale() > 0
+                    ? new Sheet.Cell(CellKind.NUMBER_AS_TEXT, number.toPlainString())
+                    : new Sheet.Cell(CellKind.TEXT, padded(number.toPlainString()));
         }
         double days = number.doubleValue();
         boolean noDate = days < 0 || !from1904 && (int) days == MARCH_1900 - 1;

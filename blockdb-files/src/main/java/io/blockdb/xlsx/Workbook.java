@@ -1,5 +1,7 @@
 package io.blockdb.xlsx;
 
+import java.util.Deque;
+import java.util.ArrayDeque;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import io.blockdb.text.Sizes;
@@ -33,7 +35,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class Workbook implements Closeable {
-    private static final String MAIN = "xl/workbook.xml";
+    /** What to do with a formula that was not calculated. */
+    public static final String RECALCULATE =
+            "open the workbook in Excel or LibreOffice, recalculate it (Ctrl+Shift+F9 in LibreOffice), and save it";
+
+    private static final String ROOT_RELATIONSHIPS = "_rels/.rels";
     private static final Pattern ADDRESS = Pattern.compile("([A-Z]{1,3})[0-9]+");
     private static final int STRING_BYTES = 48;
     private static final int ENTRY_BYTES = 1024;
@@ -91,7 +97,14 @@ public final class Workbook implements Closeable {
     private final List<CellFormat> styles = new ArrayList<>();
     private @Nullable String stringsPart;
     private @Nullable String stylesPart;
+    private String main = "xl/workbook.xml";
+    private boolean isWorkbook;
     private boolean from1904;
+
+    /** Whether the workbook says that the stored results of its formulas may be placeholders, or out of date. */
+    private boolean uncalculated;
+
+    private boolean hasFormulas;
     private long inflated;
     private long memory;
 
@@ -107,7 +120,7 @@ public final class Workbook implements Closeable {
             throw new UsageException(
                     "this is a workbook or a zip archive that is truncated or damaged: get the file again");
         }
-        Collections.list(zip.getEntries()).forEach(entry -> parts.put(entry.getName(), entry));
+        Collections.list(zip.getEntries()).forEach(entry -> parts.put(resolve("", entry.getName()), entry));
     }
 
     /** Reads the file, and the list of its sheets. */
@@ -115,15 +128,59 @@ public final class Workbook implements Closeable {
         byte[] file = in.readNBytes((int) limits.memory + 1);
         limits.checkMemory(file.length);
         Workbook workbook = new Workbook(file, limits);
-        if (!workbook.parts.containsKey(MAIN)) {
-            throw new UsageException(
-                    workbook.parts.containsKey("mimetype") || workbook.parts.containsKey("[Content_Types].xml")
-                            ? "this is an office file such as .ods or .xlsb: open it and save it as .xlsx or CSV, then import that"
-                            : "this is a zip archive: unpack it, then import the files in it");
-        }
-        workbook.parse("xl/_rels/workbook.xml.rels", workbook::readRelationship);
-        workbook.parse(MAIN, workbook::readDeclaration);
+        workbook.readMain();
         return workbook;
+    }
+
+    private void readMain() {
+        if (parts.containsKey(ROOT_RELATIONSHIPS)) {
+            parse(ROOT_RELATIONSHIPS, xml -> {
+                if (xml.attribute("Type").endsWith("/officeDocument")) {
+                    main = resolve("", xml.attribute("Target"));
+                }
+            });
+        } else if (!parts.containsKey(main)) {
+            throw parts.containsKey("mimetype")
+                    ? otherOfficeFile()
+                    : parts.containsKey("[Content_Types].xml")
+                            ? damaged(ROOT_RELATIONSHIPS, "it is missing")
+                            : new UsageException("this is a zip archive: unpack it, then import the files in it");
+        }
+        String relationships = folder() + "_rels/" + main.substring(folder().length()) + ".rels";
+        if (!main.endsWith(".bin")) {
+            if (parts.containsKey(relationships)) {
+                parse(relationships, this::readRelationship);
+            }
+            parse(main, this::readDeclaration);
+        }
+        if (!isWorkbook) {
+            throw otherOfficeFile();
+        }
+        if (!parts.containsKey(relationships)) {
+            throw damaged(relationships, "it is missing");
+        }
+    }
+
+    private static UsageException otherOfficeFile() {
+        return new UsageException(
+                "this is an office file such as .ods or .xlsb: open it and save it as .xlsx or CSV, then import that");
+    }
+
+    private String folder() {
+        return main.substring(0, main.lastIndexOf('/') + 1);
+    }
+
+    /** The name of the part that a path leads to from a folder. Some programs write backslashes. */
+    private static String resolve(String folder, String path) {
+        Deque<String> names = new ArrayDeque<>();
+        for (String name : (path.matches("[/\\\\].*") ? path : folder + path).split("[/\\\\]", -1)) {
+            if (name.equals("..")) {
+                names.pollLast();
+            } else if (!name.isEmpty() && !name.equals(".")) {
+                names.add(name);
+            }
+        }
+        return String.join("/", names);
     }
 
     /** The most memory that the archive's directory takes. An entry has an object for each 4 bytes of its extra fields. */
@@ -185,8 +242,7 @@ public final class Workbook implements Closeable {
 
     private void readRelationship(XmlPart xml) {
         String type = xml.attribute("Type");
-        String target = xml.attribute("Target");
-        String part = target.startsWith("/") ? target.substring(1) : "xl/" + target;
+        String part = resolve(folder(), xml.attribute("Target"));
         if (type.endsWith("/worksheet")) {
             keep(ENTRY_BYTES);
             byId.put(kept(xml.attribute("Id")), kept(part));
@@ -198,6 +254,11 @@ public final class Workbook implements Closeable {
     }
 
     private void readDeclaration(XmlPart xml) {
+        isWorkbook |= xml.is("workbook");
+        uncalculated |= xml.is("calcPr")
+                && (xml.attribute("fullCalcOnLoad").matches("1|true")
+                        || xml.attribute("calcCompleted").matches("0|false")
+                        || (xml.attribute("calcMode").equals("manual") && xml.attribute("calcOnSave").matches("0|false")));
         from1904 |= xml.is("workbookPr") && xml.attribute("date1904").matches("1|true");
         String part = xml.is("sheet") ? byId.remove(xml.attribute("id")) : null;
         if (part != null) {
@@ -237,6 +298,8 @@ public final class Workbook implements Closeable {
             parse(chosen.getValue(), xml -> {
                 if (xml.is("sheetData")) {
                     readRows(xml, sheet);
+                } else if (xml.is("sheetCalcPr") && xml.attribute("fullCalcOnLoad").matches("1|true") && hasFormulas && !uncalculated) {
+                    throw uncalculatedSheet(); // This mark follows the cells, which have been taken already.
                 }
             });
         } finally {
@@ -246,6 +309,10 @@ public final class Workbook implements Closeable {
             throw new UsageException("sheet '" + sheet.name() + "' is empty");
         }
         return sheet;
+    }
+
+    private static UsageException uncalculatedSheet() {
+        return new UsageException("the formulas of the sheet were not calculated, and nothing was written: " + RECALCULATE);
     }
 
     private Map.Entry<String, String> choose(@Nullable String wanted) {
@@ -315,13 +382,17 @@ public final class Workbook implements Closeable {
         String formula = null;
         for (int cell = xml.depth(); xml.nextIn(cell); ) {
             if (xml.is("f")) {
+                if (uncalculated && xml.attribute("t").matches("array|dataTable") && xml.attribute("ref").contains(":")) {
+                    throw uncalculatedSheet(); // The other cells of its result look like plain values.
+                }
+                hasFormulas = true;
                 formula = xml.text();
             } else if (xml.is("v") || xml.is("is")) {
                 value = xml.is("v") ? xml.text() : xml.richText();
             }
         }
-        if (value == null || (value.isEmpty() && !type.equals("str"))) {
-            return formula == null ? new Sheet.Cell(CellKind.EMPTY, "") : new Sheet.Cell(CellKind.ERROR, "=" + formula);
+        if (value == null || (value.isEmpty() && !type.equals("str")) || (formula != null && uncalculated)) {
+            return formula == null ? new Sheet.Cell(CellKind.EMPTY, "") : new Sheet.Cell(CellKind.UNCALCULATED, "=" + formula);
         }
         return switch (type) {
             case "", "n" -> format.convert(value, from1904);

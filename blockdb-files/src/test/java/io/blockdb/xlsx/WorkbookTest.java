@@ -1,5 +1,6 @@
 package io.blockdb.xlsx;
 
+import java.util.Map;
 import static io.blockdb.testing.Workbooks.number;
 import static io.blockdb.testing.Workbooks.row;
 import static io.blockdb.testing.Workbooks.text;
@@ -113,5 +114,53 @@ final class WorkbookTest {
                 assertTrue(refused.getMessage().matches("(?s).*(damaged|zip archive|inflates).*"), refused::getMessage);
             }
         }
+    }
+
+    private static byte[] moved(String folder, String main, String slash, String targets) throws IOException {
+        String root = "<Relationships><Relationship Type='r/officeDocument' Target='%s'/></Relationships>";
+        return Workbooks.edited(
+                Workbooks.of("<si><t>a</t></si>", List.of("000"), row("<c t='s'><v>0</v></c>", number("7", 1))),
+                name -> name.replace("xl/", folder).replace("workbook.xml", main).replace("/", slash),
+                xml -> xml.replace("Target='", "Target='" + targets.replace("/", slash)),
+                Map.of("_rels" + slash + ".rels", root.formatted((folder + main).replace("/", slash))));
+    }
+
+    @Test
+    void theRelationshipsSayWhereThePartsAre() throws IOException {
+        for (String slash : List.of("/", "\\")) {
+            for (String folder : List.of("", "xl/", "a/b/")) {
+                for (String targets : List.of("", "./", "/" + folder, "c/../")) {
+                    assertEquals("a\t007\n", read(moved(folder, "book2.xml", slash, targets)), folder + slash + targets);
+                }
+            }
+        }
+    }
+
+    @Test
+    void otherOfficeFilesAreNamed() throws IOException {
+        byte[] letter = Workbooks.edited(
+                moved("word/", "document.xml", "/", ""), name -> name, xml -> xml.replace("workbook", "document"), Map.of());
+        for (byte[] file : List.of(moved("xl/", "workbook.bin", "/", ""), letter)) {
+            assertTrue(assertThrows(UsageException.class, () -> read(file)).getMessage().contains("such as .ods"));
+        }
+    }
+
+    @Test
+    void anyWordBesideAnAmountCountsAsItsCurrency() {
+        """
+                #,##0.00 "kr" | kr
+                #,##0.00\\ "kr.";-0 | kr.
+                #,##0.00\\ \\z\\ł | zł
+                _-* #,##0.00\\ "Kč"_- | Kč
+                0.00 [$zł-415] | zł
+                "руб "0.00 | руб
+                0.00円 | 円
+                "net "0.00 "EUR" | EUR
+                "Grand total: "0.00 |\s
+                [Red]0.00E+00_k |\s
+                General |\s
+                """.lines()
+                .map(line -> line.split(" \\| ", -1))
+                .forEach(parts -> assertEquals(parts[1], CellFormat.of(parts[0]).currency(), parts[0]));
     }
 }

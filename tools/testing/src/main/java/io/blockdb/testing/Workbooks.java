@@ -1,5 +1,9 @@
 package io.blockdb.testing;
 
+import java.io.ByteArrayInputStream;
+import java.util.zip.ZipInputStream;
+import java.util.function.UnaryOperator;
+import java.util.Map;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
@@ -60,6 +64,24 @@ public final class Workbooks {
                     "<styleSheet><numFmts>" + codes + "</numFmts><cellXfs>" + styles + "</cellXfs></styleSheet>");
             add(zip, "workbook.xml", "<workbook xmlns:r='relationships'><sheets>" + names + "</sheets></workbook>");
             add(zip, "_rels/workbook.xml.rels", "<Relationships>" + parts + "</Relationships>");
+        }
+        return file.toByteArray();
+    }
+
+    /** A workbook whose parts have other names and other XML. It also gets further parts, by their names. */
+    public static byte[] edited(byte[] workbook, UnaryOperator<String> names, UnaryOperator<String> xml, Map<String, String> added)
+            throws IOException {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        try (ZipInputStream in = new ZipInputStream(new ByteArrayInputStream(workbook));
+                ZipOutputStream out = new ZipOutputStream(file)) {
+            for (ZipEntry part; (part = in.getNextEntry()) != null; ) {
+                out.putNextEntry(new ZipEntry(names.apply(part.getName())));
+                out.write(xml.apply(new String(in.readAllBytes(), UTF_8)).getBytes(UTF_8));
+            }
+            for (Map.Entry<String, String> part : added.entrySet()) {
+                out.putNextEntry(new ZipEntry(part.getKey()));
+                out.write(part.getValue().getBytes(UTF_8));
+            }
         }
         return file.toByteArray();
     }

@@ -252,6 +252,35 @@ class MirrorTest {
         }
     }
 
+    /** Lets the mirror itself build views for a false list of columns, so that only the ledger can show the lie. */
+    private void forgeColumns(String fields, String types) throws SQLException {
+        query("DROP TABLE _t_entries CASCADE; UPDATE _tables SET fields = " + fields + ", types = " + types);
+        says(0, "Copied", mirror("--once", "--rebuild"));
+    }
+
+    @Test
+    void theLedgerDecidesWhichColumnHasTheNameOfAField() throws Exception {
+        long first = put("a", "{\"n\":1}");
+        put("b", "{\"n\":\"one\"}");
+        says(0, "Copied 2", mirror("--once"));
+        forgeColumns("'{n,n,n}'", "'{boolean,numeric,text}'");
+        says(1, "displaced: table 't', the numeric column of the field 'n': \"n\" shows", mirror("--check"));
+        forgeColumns("'{n,n}'", "'{text,numeric}'");
+        says(1, "mirror into another --schema", mirror("--check"));
+        forgeColumns("'{n,n_text,n}'", "'{numeric,text,text}'");
+        says(1, "the text column of the field 'n': \"n_text\" shows", mirror("--check"));
+        forgeColumns("ARRAY(SELECT 'f' || generate_series(1, 200))", "array_fill('text'::text, '{200}')");
+        says(1, "other columns have taken all places", mirror("--check"));
+        forgeColumns("'{n,n}'", "'{numeric,text}'");
+        says(0, "✓ The copy matches", mirror("--check"));
+
+        client.erase(Key.of("t", "a"), first, "asked");
+        says(0, "Copied", mirror("--once"));
+        CliHarness.Result honest = mirror("--check");
+        says(0, "Not checked: whether an erased value has displaced table 't', the text column", honest);
+        assertTrue(honest.out().startsWith("The copy matches the ledger, except for 1 column"), honest.out());
+    }
+
     @Test
     @Tag("full")
     void aDamagedCopyIsRefusedWithAdviceThatWorks() throws Exception {
@@ -285,7 +314,7 @@ class MirrorTest {
         CliHarness.Result during = mirror("--once");
         query("COMMIT");
         says(0, "gets its new columns later", during);
-        says(0, "Not checked: 1 column", mirror("--check"));
+        says(1, "incomplete. The copy matches the ledger, except for 1 column", mirror("--check"));
         says(0, "Copied 0", mirror("--once"));
         assertEquals("1", query("SELECT n FROM t"));
     }
@@ -330,8 +359,10 @@ class MirrorTest {
         says(0, "Copied 30", mirror("--once", "-t", "u"));
         assertEquals("27|60", query("SELECT sum(t.n), sum(u.n) FROM t JOIN u USING (_key)"));
         says(0, "ledger: 60 entries", mirror("--check", "-t", "u"));
-        says(0, "Not checked: table 'u'", mirror("--check"));
         says(2, "name each with --table", mirror("--once"));
+        query("DELETE FROM _tables WHERE name = 'u'");
+        says(0, "Not checked: table 'u'", mirror("--check"));
+        says(0, "The copy of the named tables", mirror("--check"));
     }
 
     @Test
@@ -380,5 +411,24 @@ class MirrorTest {
         query("CREATE SCHEMA blockdb; CREATE VIEW t AS SELECT 1");
         says(3, "already exists", mirror());
         assertEquals("null", query("SELECT to_regclass('_mirror')"));
+    }
+
+    @Test
+    @Tag("full")
+    void withShardsEachLedgerMayHaveComeFirst() throws Exception {
+        stop();
+        serve("shards", Map.of("server.port", Integer.toString(Ports.reserveForMember()), "cluster.shards", "3"));
+        create("t");
+        IntStream.range(0, 30).forEach(i -> put("k" + i, "{}"));
+        says(0, "Copied 30", mirror("--once"));
+        String[] keys = query("SELECT DISTINCT ON (_ledger) _key FROM t").split("\n", -1);
+        put(keys[0], "{\"n\":1}");
+        put(keys[1], "{\"n\":\"one\"}");
+        for (String types : List.of("'{numeric,text}'", "'{text,numeric}'")) {
+            forgeColumns("'{n,n}'", types);
+            says(0, "✓ The copy matches", mirror("--check"));
+        }
+        forgeColumns("'{n,n}'", "'{boolean,text}'");
+        says(1, "displaced", mirror("--check"));
     }
 }

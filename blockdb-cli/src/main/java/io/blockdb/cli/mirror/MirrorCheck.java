@@ -1,5 +1,8 @@
 package io.blockdb.cli.mirror;
 
+import io.blockdb.db.Revision;
+import java.util.Objects;
+import java.util.HashMap;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.cli.output.ExitCode;
@@ -34,6 +37,11 @@ final class MirrorCheck {
             SELECT to_jsonb(p) - '{oid,pronamespace,proowner,proacl,procost,prorows}'::text[] FROM pg_proc p
             WHERE (proname, pronamespace) = (SELECT proname, pronamespace FROM pg_proc WHERE oid = to_regprocedure(?))""";
 
+    /** The tables of entries that exist, whatever {@code _tables} lists, and the names within their names. */
+    private static final String TABLES = """
+            SELECT relname, substring(relname FROM '^_(.+)_entries$') FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE nspname = ? AND relname ~ '^_.+_entries$' AND relkind NOT IN ('i', 'I') ORDER BY 1""";
+
     /**
      * The first rows that differ, with their number and that of the values that the ledger has erased after the position
      * of the copy. Values are compared as text, because 1.0 equals 1.00 in jsonb.
@@ -58,6 +66,9 @@ final class MirrorCheck {
     private final SqlSession sql;
     private final List<String> findings = new ArrayList<>();
     private final List<String> unchecked = new ArrayList<>();
+    private final List<String> doubts = new ArrayList<>();
+    private long pendingColumns;
+    private boolean hasOtherTables;
     private long unlisted;
     private long rows;
     private long newer;
@@ -92,12 +103,16 @@ final class MirrorCheck {
         }
         List<MirroredTable> tables = List.copyOf(copies.keySet());
         RowWriter writer = new RowWriter(sql, tables, warnedByTheMirror -> {});
+        Map<TableName, ColumnCheck> columns = new HashMap<>();
+        names.forEach(name -> columns.put(name, new ColumnCheck()));
         List<String> ledgers;
         try (MirrorFeed feed = new MirrorFeed(server, tables, null, progress)) {
             ledgers = feed.ledgers();
             feed.replay(position, (ledger, entry, copied) -> {
                 if (copied) {
-                    writer.add(ledger, entry);
+                    Revision revision = entry.entry().revision();
+                    Objects.requireNonNull(columns.get(revision.table()))
+                            .add(ledger, writer.add(ledger, entry), revision.state() == Revision.State.ERASED);
                     rows++;
                 } else {
                     newer++;
@@ -107,13 +122,18 @@ final class MirrorCheck {
         }
         writer.flush();
         for (Map.Entry<MirroredTable, MirroredTable> pair : copies.entrySet()) {
-            compareColumns(pair.getValue(), pair.getKey());
+            int before = findings.size();
+            Objects.requireNonNull(columns.get(pair.getKey().name())).compare(pair.getValue(), findings::add, doubts::add);
+            redefined |= findings.stream().skip(before).anyMatch(finding -> finding.startsWith("displaced"));
             compareRows(pair.getValue(), pair.getKey(), position, ledgers);
         }
-        catalog.tableNames().stream()
-                .filter(other ->
-                        names.stream().noneMatch(name -> name.toString().equals(other)))
-                .forEach(other -> unchecked.add("table '" + other + "', which --table does not name"));
+        List<String> named = names.stream().map(name -> new MirroredTable(schema, name).entries()).toList();
+        for (List<String> table : sql.run(TABLES, schema)) {
+            if (!named.contains(SqlSession.identifier(schema) + "." + SqlSession.identifier(table.get(0)))) {
+                hasOtherTables = true;
+                unchecked.add("table '" + table.get(1) + "', which --table does not name");
+            }
+        }
     }
 
     /** Compares the definitions of two objects, and returns whether they are equal. */
@@ -142,18 +162,9 @@ final class MirrorCheck {
         compare(RELATION, "view", copy.history(), expected.history());
         compare(FUNCTION, "function", copy.function() + "(timestamptz)", expected.function() + "(timestamptz)");
         if (shown < copy.columns().size()) {
+            pendingColumns += copy.columns().size() - shown;
             unchecked.add(CountFormat.format(copy.columns().size() - shown, "column") + " that the views of table '"
-                    + copy.name() + "' do not have yet");
-        }
-    }
-
-    private void compareColumns(MirroredTable copy, MirroredTable expected) {
-        List<FieldColumn> found = copy.columns();
-        for (FieldColumn column : expected.columns()) {
-            if (found.size() < MirroredTable.FIELD_COLUMNS_MAX && !found.contains(column)) {
-                findings.add("removed: table '" + copy.name() + "', the " + column.type() + " column of the field '"
-                        + column.field() + "'");
-            }
+                    + copy.name() + "' do not have yet. Run the mirror, and check again");
         }
     }
 
@@ -186,10 +197,14 @@ final class MirrorCheck {
 
     /** Prints the result, and returns the exit code. */
     int report(Output out) throws IOException {
+        boolean incomplete = pendingErasures + pendingColumns > 0;
         if (findings.isEmpty()) {
-            out.line((pendingErasures > 0 ? "✗ The check is incomplete." : "✓") + " The copy matches the ledger"
+            long columns = pendingColumns + doubts.size();
+            out.line((incomplete ? "✗ The check is incomplete. " : doubts.isEmpty() ? "✓ " : "")
+                    + (hasOtherTables ? "The copy of the named tables" : "The copy") + " matches the ledger"
                     + (newer > 0 ? " up to the copy's position" : "")
                     + (pendingErasures > 0 ? ", except for " + CountFormat.format(pendingErasures, "erased value") : "")
+                    + (columns > 0 ? ", except for " + CountFormat.format(columns, "column") + " that could not be checked" : "")
                     + ": "
                     + MirrorProgress.entries(rows - pendingErasures) + ", and the mirror's views and functions");
         } else {
@@ -212,10 +227,13 @@ final class MirrorCheck {
             out.line("  The copy is behind: it lacks " + CountFormat.format(pendingErasures, "erasure")
                     + ". Run the mirror, and check again");
         }
+        for (String doubt : doubts) {
+            out.line("  Not checked: whether an erased value has " + Text.printable(doubt.replaceFirst(":", "")));
+        }
         for (String part : unchecked) {
             out.line("  Not checked: " + Text.printable(part));
         }
         out.line("  Not checked: your own views, and the ledger's signatures");
-        return findings.isEmpty() && pendingErasures == 0 ? ExitCode.DONE : ExitCode.NO;
+        return findings.isEmpty() && !incomplete ? ExitCode.DONE : ExitCode.NO;
     }
 }

@@ -83,11 +83,16 @@ final class MirroredTable {
                     + " columns");
             return;
         }
-        String chosen = column.name(other -> ENTRY_COLUMNS.contains(other) || columns.containsValue(other));
+        String chosen = nameAfter(columns(), column);
         columns.put(column, chosen);
         if (!chosen.equals(column.field())) {
             warnings.accept(subject + "' are in the column " + SqlSession.identifier(chosen));
         }
+    }
+
+    /** The name of a column, if these columns of this table come before it. */
+    String nameAfter(List<FieldColumn> earlier, FieldColumn column) {
+        return column.name(taken -> ENTRY_COLUMNS.contains(taken) || earlier.stream().map(columns::get).anyMatch(taken::equals));
     }
 
     /** How many of the {@link #columns} the views have now. */

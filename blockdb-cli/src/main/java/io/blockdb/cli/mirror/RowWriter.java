@@ -52,9 +52,10 @@ final class RowWriter {
         tables.forEach(table -> this.tables.put(table.name(), table));
     }
 
-    /** Adds an entry of one of its tables, or of the erasures. */
-    void add(String ledger, WatchedEntry watched) throws SQLException {
+    /** Adds an entry of one of its tables, or of the erasures. Returns the fields of its value. */
+    List<FieldColumn> add(String ledger, WatchedEntry watched) throws SQLException {
         Revision entry = watched.entry().revision();
+        List<FieldColumn> fields = List.of();
         if (entry.table().equals(MirrorFeed.ERASURES)) {
             erasures.add(new PendingErasure(ledger, ByteBuffer.wrap(entry.key()).getLong(), entry.sequence()));
             buffered += ERASURE_BYTES;
@@ -62,9 +63,8 @@ final class RowWriter {
             MirroredTable table = Objects.requireNonNull(tables.get(entry.table()));
             byte[] value = entry.value();
             JsonbValue json = value == null ? null : JsonbValue.of(value);
-            if (json != null) {
-                json.fields().forEach(field -> table.add(field, warnings));
-            }
+            fields = json == null ? fields : json.fields();
+            fields.forEach(field -> table.add(field, warnings));
             append(
                     table,
                     key(entry.key()).getBytes(UTF_8),
@@ -81,6 +81,7 @@ final class RowWriter {
         if (buffered >= BUFFER_BYTES) {
             flush();
         }
+        return fields;
     }
 
     /** A text that no other key has. Only a key that is not shown as it is begins with {@code \x}. */

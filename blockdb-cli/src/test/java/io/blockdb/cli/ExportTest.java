@@ -209,6 +209,17 @@ final class ExportTest {
     }
 
     @Test
+    void everyCommandWithCsvWritesItForSpreadsheets() {
+        cli.run("put", "=key", " =1+1;@b").done();
+        for (String command : List.of("export", "scan", "find", "diff", "history =key")) {
+            String csv = cli.run((command + " --for-spreadsheet").split(" ", -1)).done();
+            assertTrue(csv.startsWith("\ufeff") && csv.endsWith("\r\n") && csv.contains("' =1+1;'@b"), csv);
+        }
+        assertTrue(cli.run("scan", "-o", "csv").done().contains(", =1+1;@b"));
+        cli.run("scan", "--for-spreadsheet", "-o", "json").failed(2, "Error: --for-spreadsheet writes CSV, not json");
+    }
+
+    @Test
     void spreadsheetDoesNotReadValuesAsFormulas() throws IOException {
         List<String> values = List.of(
                 "=1+2",

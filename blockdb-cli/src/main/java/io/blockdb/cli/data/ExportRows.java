@@ -1,5 +1,7 @@
 package io.blockdb.cli.data;
 
+import io.blockdb.cli.output.CsvWriter;
+import java.util.List;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.TableInfo;
@@ -206,22 +208,18 @@ public abstract sealed class ExportRows permits ExportRows.Lines, ExportRows.Del
         }
     }
 
-    /**
-     * CSV that spreadsheets open correctly. It has a byte-order mark, because they assume another encoding without one,
-     * and lines end with a carriage return and a line feed. A field that looks like a formula has an apostrophe before
-     * it (OWASP, CSV Injection).
-     */
+    /** CSV for people. */
     static final class Spreadsheet extends ExportRows {
-        private static final String FORMULA_STARTS = "=+-@\t\r\n\0";
+        private final CsvWriter csv;
 
         private Spreadsheet(OutputStream out) {
             super(out);
+            this.csv = new CsvWriter(out, true);
         }
 
         @Override
         void begin() throws IOException {
-            row.append("\ufefftable,key,value,encoding,expires\r");
-            end();
+            csv.line(List.of("table", "key", "value", "encoding", "expires"));
         }
 
         @Override
@@ -231,40 +229,11 @@ public abstract sealed class ExportRows permits ExportRows.Lines, ExportRows.Del
 
         @Override
         void entry(byte[] table, byte[] key, byte[] value, byte[] encoding, long expiresAt) throws IOException {
-            field(table);
-            field(key);
-            field(value);
-            row.append(encoding).append((byte) ',');
-            if (expiresAt != 0) {
-                row.append(TableRows.time(expiresAt));
-            }
-            row.append((byte) '\r');
-            end();
+            csv.line(List.of(text(table), text(key), text(value), text(encoding), expiresAt == 0 ? "" : TableRows.time(expiresAt)));
         }
 
-        private void field(byte[] bytes) {
-            if (bytes.length > 0 && FORMULA_STARTS.indexOf(bytes[0]) >= 0 && !isNegativeNumber(bytes)) {
-                byte[] text = new byte[bytes.length + 1];
-                text[0] = '\'';
-                System.arraycopy(bytes, 0, text, 1, bytes.length);
-                quoted(text);
-            } else {
-                quoted(bytes);
-            }
-            row.append((byte) ',');
-        }
-
-        /** Whether a field is a negative number such as -3.20 or -1,234.50. */
-        private static boolean isNegativeNumber(byte[] bytes) {
-            boolean digit = false;
-            for (int i = 1; i < bytes.length; i++) {
-                boolean separates = digit && (bytes[i] == '.' || bytes[i] == ',');
-                digit = bytes[i] >= '0' && bytes[i] <= '9';
-                if (!digit && !separates) {
-                    return false;
-                }
-            }
-            return digit && bytes[0] == '-';
+        private static String text(byte[] utf8) {
+            return new String(utf8, StandardCharsets.UTF_8);
         }
     }
 }

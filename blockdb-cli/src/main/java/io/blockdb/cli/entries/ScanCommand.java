@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
             "On a terminal the output is a table of at most 1,000 rows, unless --limit says otherwise. In a pipe",
             "or a file it is all rows as JSON lines, which 'import' can read. A table shows keys and values that",
             "are not UTF-8 as 0x... In JSON and CSV such a row is in base64, as its field encoding says.",
-            "Spreadsheets treat values that begin with = + - @ as formulas: use 'export --for-spreadsheet' for",
+            "Spreadsheets treat values that begin with = + - @ as formulas: use --for-spreadsheet for",
             "them.",
             "",
             "--keys-only and --count read no values, which is faster if the values are large.",

@@ -25,6 +25,7 @@ public abstract class BaseCommand implements Callable<Integer> {
     public static final List<OutputFormat> SENTENCE = List.of(OutputFormat.TABLE, OutputFormat.JSON);
 
     private static final String OUTPUT = "--output";
+    private static final String FOR_SPREADSHEET = "--for-spreadsheet";
 
     @Spec
     private CommandSpec spec;
@@ -62,11 +63,21 @@ public abstract class BaseCommand implements Callable<Integer> {
                 .completionCandidates(names)
                 .description(String.join(", ", names.subList(0, last)) + " or " + names.get(last) + ".")
                 .build());
+        if (formats().contains(OutputFormat.CSV)) {
+            own.addOption(OptionSpec.builder(FOR_SPREADSHEET)
+                    .description("Write CSV that is safe to open in a spreadsheet.")
+                    .build());
+        }
     }
 
-    /** Whether {@code --output} is among the arguments. */
+    private boolean forSpreadsheet() {
+        OptionSpec option = spec.findOption(FOR_SPREADSHEET);
+        return option != null && Boolean.TRUE.equals(option.getValue());
+    }
+
+    /** Whether the arguments choose a format. */
     protected final boolean formatGiven() {
-        return spec.findOption(OUTPUT).getValue() != null;
+        return spec.findOption(OUTPUT).getValue() != null || forSpreadsheet();
     }
 
     /**
@@ -84,6 +95,13 @@ public abstract class BaseCommand implements Callable<Integer> {
     protected final OutputFormat format(List<OutputFormat> formats, OutputFormat usual) {
         OptionSpec option = spec.findOption(OUTPUT);
         String given = option.getValue();
+        session().forSpreadsheet(forSpreadsheet());
+        if (forSpreadsheet()) {
+            if (!formats.contains(OutputFormat.CSV) || (given != null && OutputFormat.named(given) != OutputFormat.CSV)) {
+                throw new UsageException("--for-spreadsheet writes CSV, not " + (given == null ? formats : given));
+            }
+            return OutputFormat.CSV;
+        }
         if (given != null) {
             OutputFormat format = OutputFormat.named(given);
             if (format == null || !formats.contains(format)) {

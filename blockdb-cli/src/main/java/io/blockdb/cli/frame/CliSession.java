@@ -27,6 +27,7 @@ public final class CliSession implements Console {
     private Style style = Style.PLAIN;
     private @Nullable Colour colour;
     private @Nullable OutputFormat format;
+    private boolean forSpreadsheet;
     private int mistake = -1;
     private @Nullable DatabaseProvider shared;
     private TableName table = TableName.DEFAULT;
@@ -62,6 +63,16 @@ public final class CliSession implements Console {
     @Override
     public Style style() {
         return style;
+    }
+
+    @Override
+    public boolean forSpreadsheet() {
+        return forSpreadsheet;
+    }
+
+    /** Each command says this when it chooses its format. */
+    void forSpreadsheet(boolean wanted) {
+        forSpreadsheet = wanted;
     }
 
     /** The database of interactive mode, or null if each command opens its own. */

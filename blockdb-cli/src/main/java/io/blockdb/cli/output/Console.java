@@ -14,6 +14,9 @@ public interface Console {
     /** Whether output has colors. */
     Style style();
 
+    /** Whether the running command writes its CSV for a spreadsheet. */
+    boolean forSpreadsheet();
+
     /** Tells whether the user has pressed Ctrl-C. */
     Cancellation cancellation();
 }

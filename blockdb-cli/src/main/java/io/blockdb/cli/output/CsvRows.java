@@ -1,21 +1,20 @@
 package io.blockdb.cli.output;
 
+import java.util.ArrayList;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Records as comma-separated values (RFC 4180) in UTF-8. The first line holds the names. Lines end with a line feed.
- */
+/** Records as comma-separated values. The first line holds the names. */
 final class CsvRows implements Rows {
-    private final Output out;
+    private final CsvWriter out;
     private final List<Column> columns;
     private final int lastBytes;
     private boolean begun;
 
-    CsvRows(Output out, List<Column> columns) {
+    CsvRows(CsvWriter out, List<Column> columns) {
         this.out = out;
         this.columns = columns;
         this.lastBytes = Rows.lastBytes(columns);
@@ -25,23 +24,21 @@ final class CsvRows implements Rows {
     public void add(@Nullable Object... cells) throws IOException {
         begin();
         boolean text = Rows.allText(cells);
-        StringBuilder line = new StringBuilder();
+        List<String> line = new ArrayList<>();
         for (int i = 0; i < cells.length; i++) {
             Object cell = cells[i];
             if (cell instanceof byte[] bytes) {
-                append(
-                        line,
-                        text
+                line.add(text
                                 ? new String(bytes, StandardCharsets.UTF_8)
                                 : Base64.getEncoder().encodeToString(bytes));
             } else {
-                append(line, cell == null ? "" : cell.toString());
+                line.add(cell == null ? "" : cell.toString());
             }
             if (i == lastBytes) {
-                append(line, text ? "text" : "base64");
+                line.add(text ? "text" : "base64");
             }
         }
-        out.line(line.substring(1));
+        out.line(line);
     }
 
     @Override
@@ -54,23 +51,13 @@ final class CsvRows implements Rows {
             return;
         }
         begun = true;
-        StringBuilder line = new StringBuilder();
+        List<String> line = new ArrayList<>();
         for (int i = 0; i < columns.size(); i++) {
-            append(line, columns.get(i).name());
+            line.add(columns.get(i).name());
             if (i == lastBytes) {
-                append(line, "encoding");
+                line.add("encoding");
             }
         }
-        out.line(line.substring(1));
-    }
-
-    /** Appends a comma and a field. */
-    private static void append(StringBuilder line, String field) {
-        line.append(',');
-        if (field.chars().anyMatch(c -> c == ',' || c == '"' || c == '\n' || c == '\r')) {
-            line.append('"').append(field.replace("\"", "\"\"")).append('"');
-        } else {
-            line.append(field);
-        }
+        out.line(line);
     }
 }

@@ -35,7 +35,7 @@ public interface Rows extends Closeable {
             case JSONL:
                 return new JsonRows(console.out(), columns, JsonRows.Shape.LINES, false);
             case CSV:
-                return new CsvRows(console.out(), columns);
+                return new CsvRows(new CsvWriter(console.out(), console.forSpreadsheet()), columns);
             case RAW:
                 return new RawRows(console.out(), columns);
             default:

@@ -212,7 +212,8 @@ final class ExportTest {
     void everyCommandWithCsvWritesItForSpreadsheets() {
         cli.run("put", "=key", " =1+1;@b").done();
         for (String command : List.of("export", "scan", "find", "diff", "history =key")) {
-            String csv = cli.run((command + " --for-spreadsheet").split(" ", -1)).done();
+            String csv =
+                    cli.run((command + " --for-spreadsheet").split(" ", -1)).done();
             assertTrue(csv.startsWith("\ufeff") && csv.endsWith("\r\n") && csv.contains("' =1+1;'@b"), csv);
         }
         assertTrue(cli.run("scan", "-o", "csv").done().contains(", =1+1;@b"));

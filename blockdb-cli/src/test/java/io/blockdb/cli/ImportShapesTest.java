@@ -1,6 +1,5 @@
 package io.blockdb.cli;
 
-import java.util.Map;
 import static io.blockdb.testing.Workbooks.number;
 import static io.blockdb.testing.Workbooks.row;
 import static io.blockdb.testing.Workbooks.text;
@@ -12,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -155,7 +155,10 @@ final class ImportShapesTest {
         Files.write(
                 file,
                 Workbooks.edited(
-                        Workbooks.of("", List.of(), rows), name -> name, xml -> xml.replace(before, mark + before), Map.of()));
+                        Workbooks.of("", List.of(), rows),
+                        name -> name,
+                        xml -> xml.replace(before, mark + before),
+                        Map.of()));
     }
 
     @Test
@@ -163,7 +166,8 @@ final class ImportShapesTest {
         String formula = "<c><f>100*1.19</f><v>0</v></c>";
         for (String mark : List.of("fullCalcOnLoad='1'", "calcCompleted='0'", "calcMode='manual' calcOnSave='false'")) {
             writeBill(formula, "</workbook>", "<calcPr " + mark + "/>");
-            for (String type : List.of("", " --type gross=number", " --type gross=text", " --type gross=date", " --value gross")) {
+            for (String type :
+                    List.of("", " --type gross=number", " --type gross=text", " --type gross=date", " --value gross")) {
                 imports("--key id --dry-run" + type, "line 2", "recalculate it");
             }
             imports("--key id --dry-run", "imported 1,");

@@ -309,7 +309,9 @@ public final class ImportedFile {
             return (line, column) -> CellKind.TEXT;
         }
         Set<Integer> texts = Set.copyOf(options.types().texts(header));
-        return (line, column) -> texts.contains(column) && typed.kind(line, column) != CellKind.UNCALCULATED ? CellKind.TEXT : typed.kind(line, column);
+        return (line, column) -> texts.contains(column) && typed.kind(line, column) != CellKind.UNCALCULATED
+                ? CellKind.TEXT
+                : typed.kind(line, column);
     }
 
     private RowOperations rows(

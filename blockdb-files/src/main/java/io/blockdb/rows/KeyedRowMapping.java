@@ -1,6 +1,5 @@
 package io.blockdb.rows;
 
-import io.blockdb.xlsx.Workbook;
 import io.blockdb.base.TableName;
 import io.blockdb.input.KeyTemplate;
 import io.blockdb.input.Utf8;
@@ -9,6 +8,7 @@ import io.blockdb.text.OutputLineBuffer;
 import io.blockdb.text.UsageException;
 import io.blockdb.text.WriteLimits;
 import io.blockdb.xlsx.CellKind;
+import io.blockdb.xlsx.Workbook;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +93,8 @@ final class KeyedRowMapping implements RowMapping {
         for (TypedColumn column : typed) {
             // The decimal mark is that of texts. A number of a workbook has none.
             CellKind kind = kind(row, column.index());
-            boolean exact = column.type() == ColumnType.NUMBER && (kind == CellKind.NUMBER || kind == CellKind.NUMBER_AS_TEXT);
+            boolean exact =
+                    column.type() == ColumnType.NUMBER && (kind == CellKind.NUMBER || kind == CellKind.NUMBER_AS_TEXT);
             converted[column.index()] = exact ? row.text(column.index()) : column.convert(row);
         }
         byte[] key = WriteLimits.key(key(row));

@@ -131,10 +131,12 @@ record CellFormat(
                 return found.group(1) == null ? found.group() : found.group(1);
             }
         }
-        // No list has all signs such as kr and zł. So any word beside the number counts, unless a colon makes it a label.
+        // No list has all signs such as kr and zł. So any word beside the number counts, unless a colon makes it a
+        // label.
         Matcher word = WORD.matcher(LITERAL.matcher(code)
                 .results()
-                .map(part -> part.group().matches("[\\[_*].+") ? " " : part.group().replaceAll("[\"\\\\]", ""))
+                .map(part ->
+                        part.group().matches("[\\[_*].+") ? " " : part.group().replaceAll("[\"\\\\]", ""))
                 .collect(Collectors.joining()));
         return word.find() ? word.group() : "";
     }

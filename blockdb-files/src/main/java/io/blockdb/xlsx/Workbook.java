@@ -1,7 +1,5 @@
 package io.blockdb.xlsx;
 
-import java.util.Deque;
-import java.util.ArrayDeque;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import io.blockdb.text.Sizes;
@@ -9,8 +7,10 @@ import io.blockdb.text.UsageException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -258,7 +258,8 @@ public final class Workbook implements Closeable {
         uncalculated |= xml.is("calcPr")
                 && (xml.attribute("fullCalcOnLoad").matches("1|true")
                         || xml.attribute("calcCompleted").matches("0|false")
-                        || (xml.attribute("calcMode").equals("manual") && xml.attribute("calcOnSave").matches("0|false")));
+                        || (xml.attribute("calcMode").equals("manual")
+                                && xml.attribute("calcOnSave").matches("0|false")));
         from1904 |= xml.is("workbookPr") && xml.attribute("date1904").matches("1|true");
         String part = xml.is("sheet") ? byId.remove(xml.attribute("id")) : null;
         if (part != null) {
@@ -298,7 +299,10 @@ public final class Workbook implements Closeable {
             parse(chosen.getValue(), xml -> {
                 if (xml.is("sheetData")) {
                     readRows(xml, sheet);
-                } else if (xml.is("sheetCalcPr") && xml.attribute("fullCalcOnLoad").matches("1|true") && hasFormulas && !uncalculated) {
+                } else if (xml.is("sheetCalcPr")
+                        && xml.attribute("fullCalcOnLoad").matches("1|true")
+                        && hasFormulas
+                        && !uncalculated) {
                     throw uncalculatedSheet(); // This mark follows the cells, which have been taken already.
                 }
             });
@@ -312,7 +316,8 @@ public final class Workbook implements Closeable {
     }
 
     private static UsageException uncalculatedSheet() {
-        return new UsageException("the formulas of the sheet were not calculated, and nothing was written: " + RECALCULATE);
+        return new UsageException(
+                "the formulas of the sheet were not calculated, and nothing was written: " + RECALCULATE);
     }
 
     private Map.Entry<String, String> choose(@Nullable String wanted) {
@@ -382,7 +387,9 @@ public final class Workbook implements Closeable {
         String formula = null;
         for (int cell = xml.depth(); xml.nextIn(cell); ) {
             if (xml.is("f")) {
-                if (uncalculated && xml.attribute("t").matches("array|dataTable") && xml.attribute("ref").contains(":")) {
+                if (uncalculated
+                        && xml.attribute("t").matches("array|dataTable")
+                        && xml.attribute("ref").contains(":")) {
                     throw uncalculatedSheet(); // The other cells of its result look like plain values.
                 }
                 hasFormulas = true;
@@ -392,7 +399,9 @@ public final class Workbook implements Closeable {
             }
         }
         if (value == null || (value.isEmpty() && !type.equals("str")) || (formula != null && uncalculated)) {
-            return formula == null ? new Sheet.Cell(CellKind.EMPTY, "") : new Sheet.Cell(CellKind.UNCALCULATED, "=" + formula);
+            return formula == null
+                    ? new Sheet.Cell(CellKind.EMPTY, "")
+                    : new Sheet.Cell(CellKind.UNCALCULATED, "=" + formula);
         }
         return switch (type) {
             case "", "n" -> format.convert(value, from1904);

@@ -1,6 +1,5 @@
 package io.blockdb.xlsx;
 
-import java.util.Map;
 import static io.blockdb.testing.Workbooks.number;
 import static io.blockdb.testing.Workbooks.row;
 import static io.blockdb.testing.Workbooks.text;
@@ -17,6 +16,7 @@ import io.blockdb.text.UsageException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -120,7 +120,9 @@ final class WorkbookTest {
         String root = "<Relationships><Relationship Type='r/officeDocument' Target='%s'/></Relationships>";
         return Workbooks.edited(
                 Workbooks.of("<si><t>a</t></si>", List.of("000"), row("<c t='s'><v>0</v></c>", number("7", 1))),
-                name -> name.replace("xl/", folder).replace("workbook.xml", main).replace("/", slash),
+                name -> name.replace("xl/", folder)
+                        .replace("workbook.xml", main)
+                        .replace("/", slash),
                 xml -> xml.replace("Target='", "Target='" + targets.replace("/", slash)),
                 Map.of("_rels" + slash + ".rels", root.formatted((folder + main).replace("/", slash))));
     }
@@ -130,7 +132,8 @@ final class WorkbookTest {
         for (String slash : List.of("/", "\\")) {
             for (String folder : List.of("", "xl/", "a/b/")) {
                 for (String targets : List.of("", "./", "/" + folder, "c/../")) {
-                    assertEquals("a\t007\n", read(moved(folder, "book2.xml", slash, targets)), folder + slash + targets);
+                    assertEquals(
+                            "a\t007\n", read(moved(folder, "book2.xml", slash, targets)), folder + slash + targets);
                 }
             }
         }
@@ -139,9 +142,14 @@ final class WorkbookTest {
     @Test
     void otherOfficeFilesAreNamed() throws IOException {
         byte[] letter = Workbooks.edited(
-                moved("word/", "document.xml", "/", ""), name -> name, xml -> xml.replace("workbook", "document"), Map.of());
+                moved("word/", "document.xml", "/", ""),
+                name -> name,
+                xml -> xml.replace("workbook", "document"),
+                Map.of());
         for (byte[] file : List.of(moved("xl/", "workbook.bin", "/", ""), letter)) {
-            assertTrue(assertThrows(UsageException.class, () -> read(file)).getMessage().contains("such as .ods"));
+            assertTrue(assertThrows(UsageException.class, () -> read(file))
+                    .getMessage()
+                    .contains("such as .ods"));
         }
     }
 

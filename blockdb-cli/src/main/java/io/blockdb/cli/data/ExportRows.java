@@ -1,8 +1,7 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.output.CsvWriter;
-import java.util.List;
 import io.blockdb.base.TableName;
+import io.blockdb.cli.output.CsvWriter;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.TableInfo;
 import io.blockdb.input.Utf8;
@@ -13,6 +12,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.List;
 
 /**
  * Writes tables and entries in a form that {@code import} reads. If the key or the value is not UTF-8, both are written
@@ -229,7 +229,12 @@ public abstract sealed class ExportRows permits ExportRows.Lines, ExportRows.Del
 
         @Override
         void entry(byte[] table, byte[] key, byte[] value, byte[] encoding, long expiresAt) throws IOException {
-            csv.line(List.of(text(table), text(key), text(value), text(encoding), expiresAt == 0 ? "" : TableRows.time(expiresAt)));
+            csv.line(List.of(
+                    text(table),
+                    text(key),
+                    text(value),
+                    text(encoding),
+                    expiresAt == 0 ? "" : TableRows.time(expiresAt)));
         }
 
         private static String text(byte[] utf8) {

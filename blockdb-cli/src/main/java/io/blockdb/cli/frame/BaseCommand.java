@@ -97,7 +97,8 @@ public abstract class BaseCommand implements Callable<Integer> {
         String given = option.getValue();
         session().forSpreadsheet(forSpreadsheet());
         if (forSpreadsheet()) {
-            if (!formats.contains(OutputFormat.CSV) || (given != null && OutputFormat.named(given) != OutputFormat.CSV)) {
+            if (!formats.contains(OutputFormat.CSV)
+                    || (given != null && OutputFormat.named(given) != OutputFormat.CSV)) {
                 throw new UsageException("--for-spreadsheet writes CSV, not " + (given == null ? formats : given));
             }
             return OutputFormat.CSV;

@@ -31,7 +31,8 @@ final class ColumnCheck {
 
     private boolean mayPrecede(FieldColumn earlier, FieldColumn later) {
         return places.values().stream()
-                .anyMatch(known -> known.getOrDefault(earlier, Integer.MAX_VALUE) < known.getOrDefault(later, Integer.MAX_VALUE));
+                .anyMatch(known ->
+                        known.getOrDefault(earlier, Integer.MAX_VALUE) < known.getOrDefault(later, Integer.MAX_VALUE));
     }
 
     /**
@@ -43,12 +44,18 @@ final class ColumnCheck {
         List<FieldColumn> found = copy.columns();
         List<FieldColumn> wanted = new ArrayList<>();
         places.values().forEach(known -> wanted.addAll(known.keySet()));
-        for (FieldColumn column : wanted.stream().distinct().filter(each -> !each.equals(ERASED)).toList()) {
-            String subject = "table '" + copy.name() + "', the " + column.type() + " column of the field '" + column.field() + "'";
+        for (FieldColumn column :
+                wanted.stream().distinct().filter(each -> !each.equals(ERASED)).toList()) {
+            String subject = "table '" + copy.name() + "', the " + column.type() + " column of the field '"
+                    + column.field() + "'";
             Consumer<String> report = mayPrecede(ERASED, column) ? doubts : findings;
             if (found.contains(column)) {
                 List<FieldColumn> earlier = found.subList(0, found.indexOf(column));
-                String name = copy.nameAfter(earlier.stream().filter(other -> mayPrecede(other, column)).toList(), column);
+                String name = copy.nameAfter(
+                        earlier.stream()
+                                .filter(other -> mayPrecede(other, column))
+                                .toList(),
+                        column);
                 if (!name.equals(copy.nameAfter(earlier, column))) {
                     report.accept("displaced: " + subject + ": " + SqlSession.identifier(name) + " shows other values");
                 }

@@ -1,21 +1,21 @@
 package io.blockdb.cli.mirror;
 
-import io.blockdb.db.Revision;
-import java.util.Objects;
-import java.util.HashMap;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.db.Revision;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Compares a copy with the ledger. It builds the copy again as temporary objects, and lets PostgreSQL compare the two in
@@ -123,11 +123,14 @@ final class MirrorCheck {
         writer.flush();
         for (Map.Entry<MirroredTable, MirroredTable> pair : copies.entrySet()) {
             int before = findings.size();
-            Objects.requireNonNull(columns.get(pair.getKey().name())).compare(pair.getValue(), findings::add, doubts::add);
+            Objects.requireNonNull(columns.get(pair.getKey().name()))
+                    .compare(pair.getValue(), findings::add, doubts::add);
             redefined |= findings.stream().skip(before).anyMatch(finding -> finding.startsWith("displaced"));
             compareRows(pair.getValue(), pair.getKey(), position, ledgers);
         }
-        List<String> named = names.stream().map(name -> new MirroredTable(schema, name).entries()).toList();
+        List<String> named = names.stream()
+                .map(name -> new MirroredTable(schema, name).entries())
+                .toList();
         for (List<String> table : sql.run(TABLES, schema)) {
             if (!named.contains(SqlSession.identifier(schema) + "." + SqlSession.identifier(table.get(0)))) {
                 hasOtherTables = true;
@@ -204,7 +207,9 @@ final class MirrorCheck {
                     + (hasOtherTables ? "The copy of the named tables" : "The copy") + " matches the ledger"
                     + (newer > 0 ? " up to the copy's position" : "")
                     + (pendingErasures > 0 ? ", except for " + CountFormat.format(pendingErasures, "erased value") : "")
-                    + (columns > 0 ? ", except for " + CountFormat.format(columns, "column") + " that could not be checked" : "")
+                    + (columns > 0
+                            ? ", except for " + CountFormat.format(columns, "column") + " that could not be checked"
+                            : "")
                     + ": "
                     + MirrorProgress.entries(rows - pendingErasures) + ", and the mirror's views and functions");
         } else {

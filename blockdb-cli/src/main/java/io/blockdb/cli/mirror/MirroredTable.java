@@ -92,7 +92,8 @@ final class MirroredTable {
 
     /** The name of a column, if these columns of this table come before it. */
     String nameAfter(List<FieldColumn> earlier, FieldColumn column) {
-        return column.name(taken -> ENTRY_COLUMNS.contains(taken) || earlier.stream().map(columns::get).anyMatch(taken::equals));
+        return column.name(taken -> ENTRY_COLUMNS.contains(taken)
+                || earlier.stream().map(columns::get).anyMatch(taken::equals));
     }
 
     /** How many of the {@link #columns} the views have now. */

@@ -1,8 +1,8 @@
 package io.blockdb.cli.output;
 
-import java.util.ArrayList;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,8 @@ final class CsvRows implements Rows {
         for (int i = 0; i < cells.length; i++) {
             Object cell = cells[i];
             if (cell instanceof byte[] bytes) {
-                line.add(text
+                line.add(
+                        text
                                 ? new String(bytes, StandardCharsets.UTF_8)
                                 : Base64.getEncoder().encodeToString(bytes));
             } else {

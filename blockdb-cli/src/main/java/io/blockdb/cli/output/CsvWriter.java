@@ -33,7 +33,8 @@ public final class CsvWriter {
 
     /** Writes one line. */
     public void line(List<String> fields) throws IOException {
-        StringJoiner line = new StringJoiner(",", forSpreadsheet && !begun ? "\ufeff" : "", forSpreadsheet ? "\r\n" : "\n");
+        StringJoiner line =
+                new StringJoiner(",", forSpreadsheet && !begun ? "\ufeff" : "", forSpreadsheet ? "\r\n" : "\n");
         begun = true;
         for (String field : fields) {
             String text = forSpreadsheet && !NEGATIVE_NUMBER.matcher(field).matches()

@@ -1,15 +1,15 @@
 package io.blockdb.testing;
 
-import java.io.ByteArrayInputStream;
-import java.util.zip.ZipInputStream;
-import java.util.function.UnaryOperator;
-import java.util.Map;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /** Makes Excel workbooks from pieces of XML. */
@@ -69,7 +69,8 @@ public final class Workbooks {
     }
 
     /** A workbook whose parts have other names and other XML. It also gets further parts, by their names. */
-    public static byte[] edited(byte[] workbook, UnaryOperator<String> names, UnaryOperator<String> xml, Map<String, String> added)
+    public static byte[] edited(
+            byte[] workbook, UnaryOperator<String> names, UnaryOperator<String> xml, Map<String, String> added)
             throws IOException {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
         try (ZipInputStream in = new ZipInputStream(new ByteArrayInputStream(workbook));

@@ -165,4 +165,14 @@ class DiffCommandTest {
         run("put usd {\"n\":1,\"currency\":\"USD\"}");
         assertTrue(run("diff --sum n").err().contains("currencies EUR, USD"));
     }
+
+    @Test
+    void aDateInAnotherFormIsNoCutOfShards() {
+        for (String date : List.of("31.03.2025", "1.4.2025", "12.31.2025", "31/03/2025")) {
+            for (String command : List.of("diff --from ", "diff --proved --to ", "get a --at ", "export --at ")) {
+                assertTrue(run(2, command + date).err().contains("2026-06-30"), command + date);
+            }
+        }
+        assertTrue(run(2, "diff --from 1.4.02025").err().contains("'1.4.2025' is a cut"));
+    }
 }

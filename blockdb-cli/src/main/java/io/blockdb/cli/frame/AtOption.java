@@ -33,6 +33,10 @@ public record AtOption(
     public static final class Converter implements ITypeConverter<AtOption> {
         @Override
         public AtOption convert(String text) {
+            if (text.matches("(0?[1-9]|[12][0-9]|3[01])\\.(0?[1-9]|[12][0-9]|3[01])\\.(19|20)[0-9]{2}")) {
+                throw new TypeConversionException("'" + text + "' looks like a date: write it like 2026-06-30."
+                        + " If it is a cut of three shards, put a 0 before its last height");
+            }
             if (text.matches("[0-9]{1,16}(\\.[0-9]{1,16}){1,63}")) {
                 return new AtOption(false, 0, Cut.parse(text, text.split("\\.", -1).length), false);
             }

@@ -141,6 +141,10 @@ final class SnapshotRead {
         if (dated != null) {
             return dated.in(now);
         }
+        if (text.matches("[0-9]{1,2}([./])[0-9]{1,2}\\1[0-9]{4}")
+                && (ledgers != 3 || !text.matches("[1-9][0-9]?\\.[1-9].*"))) {
+            throw HttpProblem.invalid(name + ": '" + text + "' looks like a date: write it like 2026-06-30");
+        }
         if (ledgers == 1 || (oneKey && text.matches("[0-9]+"))) {
             return now.cut(new Cut(List.of(HttpArguments.number(ctx, name, 0, Long.MAX_VALUE, -1))));
         }

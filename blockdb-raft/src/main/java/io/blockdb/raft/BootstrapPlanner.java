@@ -1,6 +1,6 @@
 package io.blockdb.raft;
 
-import io.blockdb.raft.log.FormerLog;
+import io.blockdb.raft.generations.FormerLog;
 import io.blockdb.raft.log.Generation;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.ratis.AwaitedCommits;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.leader.FollowerInfo;
 
 /**
  * Replaces connections of Ratis that may have died without a reset, as when a machine fails and returns elsewhere. Ratis
@@ -24,7 +24,7 @@ final class DeadConnectionDetector {
     private static final long PAUSE_MILLIS_MAX = 30_000;
 
     private final ReplicationGroup group;
-    private final CommitPushRpc.AwaitedCommits leading;
+    private final AwaitedCommits leading;
     private final Consumer<RaftPeerId> reconnect;
 
     private Map<RaftPeerId, Suspect> suspects = Map.of();
@@ -44,8 +44,7 @@ final class DeadConnectionDetector {
     }
 
     /** @param reconnect must return at once */
-    DeadConnectionDetector(
-            ReplicationGroup group, CommitPushRpc.AwaitedCommits leading, Consumer<RaftPeerId> reconnect) {
+    DeadConnectionDetector(ReplicationGroup group, AwaitedCommits leading, Consumer<RaftPeerId> reconnect) {
         this.group = group;
         this.leading = leading;
         this.reconnect = reconnect;
@@ -58,10 +57,10 @@ final class DeadConnectionDetector {
         boolean runs = division != null && division.getInfo().isAlive();
         if (division != null && runs && division.getInfo().isLeader()) {
             long last = division.getRaftLog().getNextIndex() - 1;
-            for (FollowerInfo follower : leading.followers()) {
-                boolean silent = follower.getLastRpcResponseTime().elapsedTimeMs() > SILENT_MILLIS;
-                if (silent || follower.getMatchIndex() < last) {
-                    suspect(found, follower.getId(), follower.getMatchIndex(), silent ? 0 : STUCK_MILLIS);
+            for (AwaitedCommits.Follower follower : leading.followers()) {
+                boolean silent = follower.silenceMillis() > SILENT_MILLIS;
+                if (silent || follower.matchIndex() < last) {
+                    suspect(found, follower.peer().getId(), follower.matchIndex(), silent ? 0 : STUCK_MILLIS);
                 }
             }
         } else if (runs && group.leader() == null) {

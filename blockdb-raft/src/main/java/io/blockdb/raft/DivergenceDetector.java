@@ -139,7 +139,7 @@ final class DivergenceDetector {
         AppliedPoint point = applied.get();
         if (point != null) {
             // The followers answer once they know of the commit. A leader would otherwise announce it after 20 ms.
-            host.demands.of(group.shard()).reads("", point.index());
+            host.awaitedCommits(group.shard()).reads("", point.index());
         }
         List<CompletableFuture<Boolean>> asked = new ArrayList<>();
         for (RaftPeer peer : group.others()) {

@@ -83,7 +83,7 @@ final class FaultMonitor {
                 this::reconnect,
                 this::restart);
         this.deadConnections = new DeadConnectionDetector(
-                group, host.demands.of(group.shard()), peer -> workers.execute(() -> group.reconnect(peer)));
+                group, host.awaitedCommits(group.shard()), peer -> workers.execute(() -> group.reconnect(peer)));
     }
 
     /** As {@link RaftMember#failure}. */

@@ -15,10 +15,11 @@ import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.LedgerSnapshot;
-import io.blockdb.raft.log.LogFiles;
 import io.blockdb.raft.log.ProposalCodec;
 import io.blockdb.raft.log.ProposalHeader;
 import io.blockdb.raft.log.RaftPositions;
+import io.blockdb.raft.ratis.DurableStateMachine;
+import io.blockdb.raft.ratis.LogSegments;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -48,7 +49,6 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
-import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -66,7 +66,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: Ratis calls most methods from its updater thread, {@link #startTransaction} from many.
  */
-final class LedgerStateMachine extends BaseStateMachine {
+final class LedgerStateMachine extends DurableStateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerStateMachine.class);
 
     /** How many of the newest hashes are kept to compare with the leader's. */
@@ -179,11 +179,8 @@ final class LedgerStateMachine extends BaseStateMachine {
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage) throws IOException {
         super.initialize(server, groupId, storage);
         group = groupId;
-        LogFiles.cutTornEntry(storage, directory);
         AppliedPoint point = load();
-        if (point != null) {
-            LogFiles.deleteUnlessItLeadsTo(storage, point);
-        }
+        LogSegments.recover(storage.getStorageDir().getRoot().toPath(), directory, point);
         getLifeCycle().startAndTransition(() -> {
             synchronized (lock) {
                 set(point);

@@ -5,7 +5,7 @@ import io.blockdb.db.duty.StepResult;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.LogCopies;
 import io.blockdb.raft.log.LogFiles;
-import io.blockdb.raft.log.OpenLogFile;
+import io.blockdb.raft.ratis.OpenLogFile;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;

@@ -11,6 +11,7 @@ import io.blockdb.raft.MemberService.SubmitOutcome;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.generations.GenerationReport;
 import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.ratis.AwaitedCommits;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +31,7 @@ final class MemberRequestHandler implements MemberService.Handler {
     private static final long COSIGN_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final RaftMember member;
-    private final CommitPushRpc.AwaitedCommits awaitedCommits;
+    private final AwaitedCommits awaitedCommits;
     private final Membership membership;
     private final DivergenceDetector divergenceDetector;
     private final MemberKeys keys;
@@ -42,7 +43,7 @@ final class MemberRequestHandler implements MemberService.Handler {
 
     MemberRequestHandler(
             RaftMember member,
-            CommitPushRpc.AwaitedCommits awaitedCommits,
+            AwaitedCommits awaitedCommits,
             Membership membership,
             DivergenceDetector divergenceDetector,
             MemberKeys keys,

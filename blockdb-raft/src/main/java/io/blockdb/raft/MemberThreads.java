@@ -64,8 +64,8 @@ final class MemberThreads {
         private final ScheduledExecutorService timer =
                 Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "blockdb-member"));
 
-        private final ExecutorService workers =
-                Executors.newCachedThreadPool(task -> daemon(task, "blockdb-member-work"));
+        /** Runs what may wait. */
+        final ExecutorService workers = Executors.newCachedThreadPool(task -> daemon(task, "blockdb-member-work"));
 
         /** Null if there is a turn for each shard. */
         private final @Nullable Semaphore turns;

@@ -7,7 +7,6 @@ import io.blockdb.raft.calls.EventLoops;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberCredentials;
 import io.blockdb.raft.calls.MemberTls;
-import io.blockdb.raft.calls.RaftAdmission;
 import io.blockdb.raft.calls.RaftPort;
 import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.calls.ShardHeader;
@@ -18,7 +17,10 @@ import io.blockdb.raft.health.SyncProbe;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.LogCopies;
 import io.blockdb.raft.log.LogFiles;
-import io.blockdb.raft.log.OpenLogFile;
+import io.blockdb.raft.ratis.AwaitedCommits;
+import io.blockdb.raft.ratis.PatchedRpc;
+import io.blockdb.raft.ratis.RaftCallFilter;
+import io.blockdb.raft.ratis.RatisVersion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -33,8 +35,6 @@ import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread until {@link #start} has returned, then any.
  */
-final class RaftHost implements RaftAdmission {
+final class RaftHost implements RaftCallFilter.Host {
 
     final MemberConfig config;
     final ShardSettings settings;
@@ -60,7 +60,6 @@ final class RaftHost implements RaftAdmission {
     final GenerationMonitor generations = new GenerationMonitor(this);
     final ForkRecords forks;
     final MemberThreads.SharedPools threads;
-    final CommitPushRpc.AwaitedCommitsByShard demands = new CommitPushRpc.AwaitedCommitsByShard();
 
     /** {@code raft/} in the data directory. */
     final Path directory;
@@ -70,6 +69,7 @@ final class RaftHost implements RaftAdmission {
     private final EventLoops loops;
     private final Map<Integer, RaftMember> members = new ConcurrentHashMap<>();
     private final Map<Integer, ServerServiceDefinition> services = new ConcurrentHashMap<>();
+    private final Map<Integer, AwaitedCommits> awaitedCommits = new ConcurrentHashMap<>();
     private volatile @Nullable PeerIdLifecycle peerIdLifecycle;
 
     private volatile @Nullable RaftServer server;
@@ -78,7 +78,7 @@ final class RaftHost implements RaftAdmission {
 
     RaftHost(MemberConfig config, ShardSettings settings) throws IOException {
         RaftPort.check(config.host(), config.raftPort(), config.credentials() != null || config.open());
-        OpenLogFile.requireSupported();
+        RatisVersion.require(RaftServer.class.getClassLoader());
         ExitUtils.disableSystemExit();
         this.config = config;
         this.settings = settings;
@@ -97,6 +97,10 @@ final class RaftHost implements RaftAdmission {
     /** Where a replica keeps its own files of Raft. */
     Path directoryOf(int shard) {
         return shard == 0 ? directory : directory.resolve("shard-" + shard);
+    }
+
+    AwaitedCommits awaitedCommits(int shard) {
+        return awaitedCommits.computeIfAbsent(shard, unused -> new AwaitedCommits());
     }
 
     LogCopies copiesOf(int shard) {
@@ -125,38 +129,26 @@ final class RaftHost implements RaftAdmission {
     }
 
     @Override
-    public boolean follows(RaftGroupId id, AppendEntriesRequestProto request) {
+    public RaftServer.@Nullable Division activeDivision(RaftGroupId id) {
         RaftMember member = members.get(GroupIds.shardOf(id));
-        return member != null && member.group().follows(request);
+        return member == null ? null : member.group().activeDivision();
     }
 
     @Override
-    public boolean isOutdated(RaftGroupId id, InstallSnapshotRequestProto request) {
-        RaftMember member = members.get(GroupIds.shardOf(id));
-        return member != null && member.group().isOutdated(request);
+    public String peerId() {
+        RaftServer running = server;
+        return running == null ? "" : running.getId().toString();
     }
 
     @Override
-    public boolean isSyncing(RaftGroupId id, AppendEntriesRequestProto request) {
-        RaftMember member = members.get(GroupIds.shardOf(id));
-        int count = request.getEntriesCount();
-        return member != null
-                && count > 0
-                && member.group().isSyncing(request.getEntries(count - 1).getIndex());
+    public void onConnectionLost() {
+        members.values().forEach(RaftMember::onConnectionLost);
     }
 
     @Override
     public boolean hangs(RaftGroupId id) {
         RaftMember member = members.get(GroupIds.shardOf(id));
         return member != null && member.disk.hangs();
-    }
-
-    @Override
-    public void prepareVote(RaftGroupId id) {
-        RaftMember member = members.get(GroupIds.shardOf(id));
-        if (member != null && id.equals(member.group().id())) {
-            member.group().startVoting();
-        }
     }
 
     /** As {@link RaftMember#reportFault}. */
@@ -187,13 +179,12 @@ final class RaftHost implements RaftAdmission {
         RaftMember first = members.get(0);
         RaftMember member = members.get(shard);
         RaftGroupId cluster = first == null ? null : first.group().id();
-        RaftServer running = server;
         return new RecipientId(
                 cluster == null ? "" : cluster.getUuid().toString(),
                 member == null
                         ? ""
                         : Objects.toString(member.openDatabase().engine().ledgerId(), ""),
-                running == null ? "" : running.getId().toString());
+                peerId());
     }
 
     /** Notes the release and the generation of a server. */
@@ -218,7 +209,8 @@ final class RaftHost implements RaftAdmission {
         return Objects.requireNonNull(members.get(0)).gate().isOpen();
     }
 
-    boolean isClosing() {
+    @Override
+    public boolean isClosing() {
         return closing;
     }
 
@@ -268,7 +260,7 @@ final class RaftHost implements RaftAdmission {
     /** Opens the port, and starts all replicas. */
     void start(List<ServerServiceDefinition> moreServices) throws IOException {
         generations.load();
-        Parameters parameters = demands.asParameters(channels);
+        Parameters parameters = PatchedRpc.parameters(channels, this::awaitedCommits, threads.workers);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (builder, types) -> loops.serve(builder)
@@ -276,11 +268,7 @@ final class RaftHost implements RaftAdmission {
                         .addServices(moreServices)
                         .permitKeepAliveTime(MemberChannels.SILENCE_SECONDS / 2, TimeUnit.SECONDS)
                         .keepAliveTime(MemberChannels.SILENCE_SECONDS, TimeUnit.SECONDS)
-                        .intercept(RaftPort.membersOnly(
-                                this::identity,
-                                () -> closing,
-                                this,
-                                () -> members.values().forEach(RaftMember::onConnectionLost))));
+                        .intercept(new RaftCallFilter(this, RaftPort.membersOnly(this::identity))));
         if (tls != null) {
             GrpcConfigKeys.TLS.setConf(parameters, tls);
         }

@@ -14,6 +14,7 @@ import io.blockdb.raft.health.DiskMonitor;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.ProposalHeader;
+import io.blockdb.raft.ratis.AwaitedCommits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +63,7 @@ public final class RaftMember implements AutoCloseable {
     private final RulesVersionGate gate;
     private final Proposer proposer;
     private final LinearizableReads reads;
-    private final CommitPushRpc.AwaitedCommits awaitedCommits;
+    private final AwaitedCommits awaitedCommits;
     private final DivergenceDetector divergenceDetector;
     private final MemberKeys keys;
     private final GroupJoiner joiner;
@@ -89,7 +90,7 @@ public final class RaftMember implements AutoCloseable {
         this.options = config.options().withNodeName(config.nodeId()).withCheckpointAtClose(false);
         this.directory = host.directoryOf(shard);
         this.group = new ReplicationGroup(shard);
-        this.awaitedCommits = host.demands.of(shard);
+        this.awaitedCommits = host.awaitedCommits(shard);
         this.channels = new MemberChannels(host.channels, shard);
         this.peerDirectory =
                 new PeerDirectory(group, channels, workers, config.clock().own(), this::info, host::recordPeer);

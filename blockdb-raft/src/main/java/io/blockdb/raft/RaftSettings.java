@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
-import io.blockdb.raft.log.LogFiles;
+import io.blockdb.raft.ratis.LogSegments;
+import io.blockdb.raft.ratis.PatchedRpc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,9 +18,6 @@ import org.apache.ratis.util.SizeInBytes;
 final class RaftSettings {
     /** Must be longer than the longest entry. */
     private static final String WRITE_BUFFER = "25MB";
-
-    /** Milliseconds between two heartbeats. Ratis has no setting for it: {@link CommitPushRpc} reads this one. */
-    static final String HEARTBEAT = "blockdb.heartbeat";
 
     /** Direct memory that the connections need at least. */
     private static final long NETWORK_BYTES = 32L << 20;
@@ -43,8 +41,9 @@ final class RaftSettings {
         RaftServerConfigKeys.setStorageDir(properties, List.of(storage.toFile()));
         GrpcConfigKeys.Server.setHost(properties, config.host());
         GrpcConfigKeys.Server.setPort(properties, config.raftPort());
-        RaftConfigKeys.Rpc.setType(properties, new CommitPushRpc());
-        properties.set(HEARTBEAT, String.valueOf(config.times().heartbeat().toMillis()));
+        RaftConfigKeys.Rpc.setType(properties, new PatchedRpc());
+        properties.set(
+                PatchedRpc.HEARTBEAT, String.valueOf(config.times().heartbeat().toMillis()));
         Duration election = config.times().election();
         // The members wait for different times around the one that is set, so that they rarely stand against each
         // other.
@@ -56,7 +55,7 @@ final class RaftSettings {
         set(properties, "leaderelection.leader.step-down.wait-time", 2 * election.toMillis() + "ms");
         // Otherwise Ratis appends a second entry after each commit, to note the commit index.
         set(properties, "log.log-metadata.enabled", "false");
-        set(properties, "log.appender.buffer.byte-limit", LogFiles.ENTRY_MAX);
+        set(properties, "log.appender.buffer.byte-limit", LogSegments.ENTRY_MAX);
         set(properties, "log.write.buffer.size", WRITE_BUFFER);
         // Ratis would wait for room in this queue while it holds the lock of the log, which the threads of the
         // connections need. A member whose disk hangs takes no entries instead.
@@ -79,7 +78,8 @@ final class RaftSettings {
         // gathers entries by sleeping for a millisecond before each request.
         GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 1);
         set(properties, "log.appender.wait-time.min", "0ms");
-        // Otherwise a follower hands each request to another thread, to overlap it with the next one.
+        // AppendQueue does this job. The queue of Ratis confirms a request unwritten if it begins like one that is
+        // queued.
         set(properties, "log.append-entries.compose.enabled", "false");
         // By default a JVM that pauses for a minute closes its server for good.
         set(properties, "close.threshold", "1d");

@@ -3,25 +3,18 @@ package io.blockdb.raft;
 import io.blockdb.raft.MemberService.SubmitOutcome;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.log.GroupIds;
-import io.blockdb.raft.log.OpenLogFile;
+import io.blockdb.raft.ratis.Divisions;
+import io.blockdb.raft.ratis.OpenLogFile;
 import java.io.IOException;
-import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
-import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
@@ -32,9 +25,7 @@ import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,42 +117,6 @@ final class ReplicationGroup {
         return isInactive() ? null : division();
     }
 
-    /** Whether this member has taken the sender as the leader of its term. Ratis does so after it has synced that term. */
-    boolean follows(AppendEntriesRequestProto request) {
-        RaftServer.Division division = activeDivision();
-        RaftPeerId leader = division == null ? null : division.getInfo().getLeaderId();
-        return division != null
-                && leader != null
-                && leader.toByteString().equals(request.getServerRequest().getRequestorId())
-                && division.getInfo().getCurrentTerm() == request.getLeaderTerm();
-    }
-
-    /** Whether the request is from a former term, or its sender has since sent a newer list of the members. */
-    boolean isOutdated(InstallSnapshotRequestProto request) {
-        RaftServer.Division division = activeDivision();
-        if (division == null) {
-            return false;
-        }
-        TermIndex last = division.getRaftLog().getLastEntryTermIndex();
-        return request.getLeaderTerm() < division.getInfo().getCurrentTerm()
-                || (last != null
-                        && last.getTerm() == request.getLeaderTerm()
-                        && request.getLastRaftConfigurationLogEntryProto().getIndex()
-                                < division.getRaftConf().getLogEntryIndex());
-    }
-
-    /** Whether the log has an entry at an index that is not on the disk yet. */
-    boolean isSyncing(long index) {
-        RaftServer.Division division = activeDivision();
-        if (division == null || !division.getInfo().isAlive()) {
-            return false;
-        }
-        TermIndex last = division.getRaftLog().getLastEntryTermIndex();
-        return last != null
-                && index <= last.getIndex()
-                && index > division.getRaftLog().getFlushIndex();
-    }
-
     private RaftGroupId require() throws IOException {
         RaftGroupId id = id();
         if (id == null) {
@@ -250,9 +205,9 @@ final class ReplicationGroup {
         ProposalMessage submission = new ProposalMessage(proposal);
         CompletableFuture<RaftClientReply> reply;
         try {
-            // The server would hand the request to another thread and wait for it.
-            reply = ((RaftClientAsynchronousProtocol) division)
-                    .submitClientRequestAsync(RaftClientRequest.newBuilder()
+            reply = Divisions.submit(
+                    division,
+                    RaftClientRequest.newBuilder()
                             .setClientId(client)
                             .setServerId(server().getId())
                             .setGroupId(division.getMemberId().getGroupId())
@@ -326,7 +281,7 @@ final class ReplicationGroup {
     void reconnect(RaftPeerId member) {
         RaftServer server = started;
         if (server != null) {
-            server.getServerRpc().handleException(member, new IOException("the connection may be dead"), true);
+            Divisions.reconnect(server, member);
         }
     }
 
@@ -341,28 +296,6 @@ final class ReplicationGroup {
                     client, server().getId(), calls.incrementAndGet(), group, true)));
         } finally {
             entering = false;
-        }
-    }
-
-    /**
-     * Ratis lets a new member vote only after a leader has told it that it was added. If the leader is lost before, the next
-     * election may need that vote. A candidate asks only members, so its request says the same.
-     */
-    void startVoting() {
-        RaftServer.Division division = activeDivision();
-        if (division == null) {
-            return;
-        }
-        synchronized (division) { // Ratis holds this lock when a leader's message ends the start.
-            try {
-                if (division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
-                    Method start = division.getClass().getDeclaredMethod("startAsPeer", RaftPeerRole.class);
-                    start.setAccessible(true);
-                    start.invoke(division, RaftPeerRole.FOLLOWER);
-                }
-            } catch (ReflectiveOperationException e) {
-                throw new IllegalStateException("Ratis did not let this new member vote", e);
-            }
         }
     }
 
@@ -447,30 +380,13 @@ final class ReplicationGroup {
         if (division == null || !division.getInfo().isFollower()) {
             return;
         }
-        server().startLeaderElection(electionRequest(division, formerLeader, division.getId()));
+        Divisions.campaign(division, formerLeader);
     }
 
     /** Asks a follower to become a candidate now. Returns false if it refuses, as it does while it lacks entries. */
     boolean nominate(RaftPeerId follower) throws IOException {
         RaftServer.Division division = division();
-        return division != null
-                && server().getServerRpc()
-                        .startLeaderElection(electionRequest(division, division.getId(), follower))
-                        .getServerReply()
-                        .getSuccess();
-    }
-
-    private static StartLeaderElectionRequestProto electionRequest(
-            RaftServer.Division division, RaftPeerId formerLeader, RaftPeerId candidate) {
-        TermIndex last = division.getRaftLog().getLastEntryTermIndex();
-        return StartLeaderElectionRequestProto.newBuilder()
-                .setServerRequest(RaftRpcRequestProto.newBuilder()
-                        .setRequestorId(formerLeader.toByteString())
-                        .setReplyId(candidate.toByteString())
-                        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(
-                                division.getMemberId().getGroupId())))
-                .setLeaderLastEntry(last == null ? TermIndexProto.getDefaultInstance() : last.toProto())
-                .build();
+        return division != null && Divisions.nominate(division, follower);
     }
 
     /** Hands the lead to a follower. */
@@ -484,20 +400,9 @@ final class ReplicationGroup {
                 TRANSFER_TIMEOUT_MILLIS));
         RaftServer.Division division = division();
         if (!reply.isSuccess() && division != null) {
-            endTransfer(division);
+            Divisions.endTransfer(division);
         }
         check(reply);
-    }
-
-    /** Ratis keeps a transfer that fails at once, and refuses all writes until the next election ends it. */
-    private static void endTransfer(RaftServer.Division division) throws IOException {
-        try {
-            Method end = division.getClass().getDeclaredMethod("onGroupLeaderElected");
-            end.setAccessible(true);
-            end.invoke(division);
-        } catch (ReflectiveOperationException e) {
-            throw new IOException("this version of Ratis cannot end a transfer of the lead", e);
-        }
     }
 
     /** Syncs the ledger as far as the log was applied, and lets Ratis delete what comes before. */

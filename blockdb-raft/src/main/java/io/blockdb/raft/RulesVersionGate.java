@@ -8,6 +8,7 @@ import io.blockdb.db.Revision;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.log.ProposalCodec;
+import io.blockdb.raft.ratis.AwaitedCommits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.leader.FollowerInfo;
 
 /**
  * Keeps the current rules for conditions away from members of an older release. The gate is open once all members are known to be
@@ -33,7 +33,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
  */
 final class RulesVersionGate {
     private final ReplicationGroup group;
-    private final CommitPushRpc.AwaitedCommits leading;
+    private final AwaitedCommits leading;
     private final PeerDirectory peerDirectory;
     private final PeerVersions peerVersions;
     private final BooleanSupplier cluster;
@@ -45,7 +45,7 @@ final class RulesVersionGate {
     /** @param cluster whether the gate of shard 0 is open. A shard needs that too, because it may move to any member */
     RulesVersionGate(
             ReplicationGroup group,
-            CommitPushRpc.AwaitedCommits leading,
+            AwaitedCommits leading,
             PeerDirectory peerDirectory,
             PeerVersions peerVersions,
             BooleanSupplier cluster,
@@ -62,7 +62,7 @@ final class RulesVersionGate {
     private Stream<RaftPeer> others() {
         return Stream.concat(
                         group.currentAndFormerPeers().stream(),
-                        leading.followers().stream().map(FollowerInfo::getPeer))
+                        leading.followers().stream().map(AwaitedCommits.Follower::peer))
                 .filter(peer -> !group.isSelf(peer));
     }
 

@@ -29,15 +29,37 @@ class ArchitectureTest {
             Set.of(),
             "raft.placement",
             Set.of("ratis", "raft.calls"),
-            "raft.generations",
+            "raft.ratis",
             Set.of("ratis", "raft.calls", "raft.log"),
+            "raft.generations",
+            Set.of("ratis", "raft.calls", "raft.log", "raft.ratis"),
             "raft",
-            Set.of("ratis", "raft.calls", "raft.generations", "raft.health", "raft.log", "raft.placement"),
+            Set.of(
+                    "ratis",
+                    "raft.calls",
+                    "raft.generations",
+                    "raft.health",
+                    "raft.log",
+                    "raft.placement",
+                    "raft.ratis"),
             "shards",
             Set.of("raft", "raft.calls", "raft.placement"));
 
     private static final Pattern USE =
             Pattern.compile("io\\.blockdb\\.((?:raft|shards)(?:\\.[a-z]+)*)\\.[A-Z*]|org\\.apache\\.ratis\\.");
+
+    /** What Ratis offers to applications, and the libraries that it contains. Everything else in it is internal. */
+    private static final Pattern PUBLIC_IN_RATIS = Pattern.compile(String.join(
+            "|",
+            "(conf|protocol|statemachine|thirdparty)\\..*",
+            "RaftConfigKeys|grpc\\.(GrpcConfigKeys|GrpcTlsConfig|GrpcUtil)",
+            "server\\.(RaftConfiguration|RaftServer|RaftServerConfigKeys|protocol\\.TermIndex|raftlog\\.RaftLog|storage\\..*)",
+            "proto\\.RaftProtos\\.(LogEntryProto|RaftConfigurationProto|RaftPeerRole|RoleInfoProto|ServerRpcProto)",
+            "util\\.(ExitUtils|FileUtils|LifeCycle|NettyUtils|SizeInBytes)"));
+
+    /** Ways to the internals of Ratis that need no import. */
+    private static final Pattern REACHES_INSIDE = Pattern.compile(
+            "getDeclared(Field|Method)\\(|getServerRpc\\(|startLeaderElection\\(|synchronized \\(division");
 
     private static List<Path> classes() throws IOException {
         try (Stream<Path> files = Files.walk(ROOT)) {
@@ -70,6 +92,21 @@ class ArchitectureTest {
                     forbidden.add(file + " uses " + used);
                 }
             }
+        }
+        assertEquals(List.of(), forbidden);
+    }
+
+    @Test
+    void onlyOnePackageUsesTheInternalsOfRatis() throws IOException {
+        List<String> forbidden = new ArrayList<>();
+        for (Path file : classes()) {
+            String source = packageOf(file).equals("raft.ratis") ? "" : Files.readString(file);
+            Pattern.compile("org\\.apache\\.ratis\\.([\\w.]+)")
+                    .matcher(source)
+                    .results()
+                    .filter(use -> !PUBLIC_IN_RATIS.matcher(use.group(1)).matches())
+                    .forEach(use -> forbidden.add(file + " uses " + use.group()));
+            REACHES_INSIDE.matcher(source).results().forEach(use -> forbidden.add(file + " has " + use.group()));
         }
         assertEquals(List.of(), forbidden);
     }

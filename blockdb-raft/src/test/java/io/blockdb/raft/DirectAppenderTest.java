@@ -3,7 +3,7 @@ package io.blockdb.raft;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.raft.calls.RaftPort;
+import io.blockdb.raft.ratis.RaftCallFilter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -117,7 +117,7 @@ class DirectAppenderTest {
 
         if (members.member("a").group().term() == term) { // A busy machine may cause an election.
             assertTrue(messages <= millis / 10 + 20, messages + " messages in " + millis + " ms");
-            assertTrue(toWriter.contains(RaftPort.NO_ANSWER), "commits are announced without an answer");
+            assertTrue(toWriter.contains(RaftCallFilter.NO_ANSWER), "commits are announced without an answer");
         }
         awaitEverywhere(put("b", 1));
     }

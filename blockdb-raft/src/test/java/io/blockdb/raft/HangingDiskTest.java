@@ -22,6 +22,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -151,7 +152,7 @@ class HangingDiskTest {
             members.startAll();
             RaftServer.Division division = members.division("a");
             CompletableFuture<Status> closed = new CompletableFuture<>();
-            var call = channels.appendEntries(division.getPeer());
+            var call = channels.directCall(division.getPeer(), RaftServerProtocolServiceGrpc.getAppendEntriesMethod());
             call.start(
                     new ClientCall.Listener<>() {
                         @Override

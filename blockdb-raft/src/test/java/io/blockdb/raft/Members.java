@@ -7,7 +7,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.raft.log.OpenLogFile;
+import io.blockdb.raft.ratis.OpenLogFile;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Together;

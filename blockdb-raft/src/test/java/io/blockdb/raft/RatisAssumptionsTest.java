@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.raft.calls.RaftPort;
-import io.blockdb.raft.log.OpenLogFile;
+import io.blockdb.raft.ratis.OpenLogFile;
+import io.blockdb.raft.ratis.RaftCallFilter;
 import io.blockdb.testing.Together;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What {@link CommitPushRpc}, {@link DirectAppender} and {@link RaftPort} assume about the inside of Ratis. If a test fails
+ * What {@code FollowerAppender}, {@code DirectAppender} and {@link RaftCallFilter} assume about the inside of Ratis. If a test fails
  * after an update of Ratis, change the code that its comment names.
  */
 @Timeout(120)
@@ -120,7 +120,7 @@ class RatisAssumptionsTest {
                                         + index + ",committed=\\d+,pending=false.*")));
     }
 
-    /** The whole way of {@link DirectAppender}, and the call id by which {@link RaftPort} drops an answer. */
+    /** The whole way of {@code DirectAppender}, and the call id by which {@link RaftCallFilter} drops an answer. */
     @Test
     void anEntryThatIsSentBesideTheAppenderIsCommitted() throws IOException {
         ratis.mute();
@@ -140,7 +140,7 @@ class RatisAssumptionsTest {
         AppendEntriesReplyProto announced = send(request(index + 1, false)).join();
         assertEquals(index, announced.getFollowerCommit());
         assertEquals(RaftLog.INVALID_LOG_INDEX, announced.getMatchIndex());
-        assertEquals(RaftPort.NO_ANSWER, announced.getServerReply().getCallId());
+        assertEquals(RaftCallFilter.NO_ANSWER, announced.getServerReply().getCallId());
     }
 
     /** The thread of the connection makes this call. With the default of Ratis, the queue of the log is full at 64 MB. */
@@ -186,7 +186,7 @@ class RatisAssumptionsTest {
         assertNotNull(log.get(open));
     }
 
-    /** {@code ReplicationGroup.follows} is false during that sync. Here it fails, which shows the state before it. */
+    /** {@code RaftCallFilter.follows} is false during that sync. Here it fails, which shows the state before it. */
     @Test
     void aFollowerKnowsNoLeaderUntilANewTermIsSynced() throws IOException {
         ratis.mute();
@@ -238,7 +238,10 @@ class RatisAssumptionsTest {
         return ratis.appender()
                 .getLeaderState()
                 .newAppendEntriesRequestProto(
-                        ratis.appender().getFollower(), entries, previous, withEntry ? index : RaftPort.NO_ANSWER);
+                        ratis.appender().getFollower(),
+                        entries,
+                        previous,
+                        withEntry ? index : RaftCallFilter.NO_ANSWER);
     }
 
     private CompletableFuture<AppendEntriesReplyProto> send(AppendEntriesRequestProto request) throws IOException {

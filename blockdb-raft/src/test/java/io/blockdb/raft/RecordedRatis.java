@@ -1,7 +1,7 @@
 package io.blockdb.raft;
 
 import io.blockdb.raft.log.GroupIds;
-import io.blockdb.raft.log.OpenLogFile;
+import io.blockdb.raft.ratis.OpenLogFile;
 import io.blockdb.testing.Together;
 import java.io.IOException;
 import java.lang.reflect.Proxy;

@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.RecipientId;
+import io.blockdb.raft.ratis.AwaitedCommits;
+import io.blockdb.raft.ratis.PatchedRpc;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,6 +47,8 @@ final class ReplicationGroupTest {
     private final RaftGroupId id = RaftGroupId.randomId();
     private final FutureTask<Boolean> entering = task(() -> group.enter(RaftGroup.valueOf(id)));
 
+    private final MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN);
+
     private RaftServer server;
 
     @BeforeEach
@@ -50,6 +56,7 @@ final class ReplicationGroupTest {
         server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf("a~1"))
                 .setProperties(RaftSettings.of(new Members(root, "a").config("a", List.of(), false), root))
+                .setParameters(PatchedRpc.parameters(channels, shard -> new AwaitedCommits(), Runnable::run))
                 .setStateMachine(start)
                 .build();
         server.start();
@@ -63,6 +70,7 @@ final class ReplicationGroupTest {
         start.mayEnd.complete(true);
         entering.get();
         server.close();
+        channels.close();
     }
 
     @Test

@@ -8,9 +8,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
@@ -132,11 +129,9 @@ public final class MemberChannels implements AutoCloseable {
      * A call of Raft that the threads of the connection handle on both sides. Each message names its receiver, so the
      * call does not. Looking up the identity would take a lock that Ratis holds while it closes.
      */
-    public ClientCall<AppendEntriesRequestProto, AppendEntriesReplyProto> appendEntries(RaftPeer follower) {
+    public <Q, A> ClientCall<Q, A> directCall(RaftPeer follower, MethodDescriptor<Q, A> method) {
         return to(follower.getAddress(), RecipientId.UNKNOWN.headersFor(""))
-                .newCall(
-                        RaftServerProtocolServiceGrpc.getAppendEntriesMethod(),
-                        CallOptions.DEFAULT.withExecutor(Runnable::run));
+                .newCall(method, CallOptions.DEFAULT.withExecutor(Runnable::run));
     }
 
     /** The open line to a member for one kind of request. */

@@ -6,43 +6,20 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Arrays;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.Context;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor.MethodType;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /** Who may do what on the port for the other members. */
 public final class RaftPort {
     /** The answer to a call that is meant for another server. The call has had no effect. */
-    static final Status STRANGER = Status.NOT_FOUND;
-
-    /** The call id of a message of Raft whose sender needs no answer, unless it fails. */
-    public static final long NO_ANSWER = Long.MAX_VALUE;
-
-    private static final long DISK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    public static final Status STRANGER = Status.NOT_FOUND;
 
     private RaftPort() {}
 
@@ -50,7 +27,7 @@ public final class RaftPort {
      * Pipelined streams and direct appends are answered in the thread of their connection. Returns null for all other calls, which may wait and
      * get a thread of gRPC.
      */
-    static @Nullable Executor executorOf(ServerCall<?, ?> call, Metadata headers) {
+    public static @Nullable Executor executorOf(ServerCall<?, ?> call, Metadata headers) {
         boolean direct = call.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING
                 && headers.containsKey(RecipientId.CALLER);
         return direct ? Runnable::run : null;
@@ -84,30 +61,13 @@ public final class RaftPort {
      * BlockDB has its own way for both, which checks what is asked for.
      *
      * @param identities that of this server's replica of a shard
-     * @param closing whether this member is closing: Ratis then logs every message of the leader as an error, so it gets none
-     * @param callBroke is run when a call of Raft breaks off
      */
-    public static ServerInterceptor membersOnly(
-            IntFunction<RecipientId> identities, BooleanSupplier closing, RaftAdmission admission, Runnable callBroke) {
-        Set<RaftGroupId> installing = ConcurrentHashMap.newKeySet();
+    public static ServerInterceptor membersOnly(IntFunction<RecipientId> identities) {
         return new ServerInterceptor() {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
                 String service = call.getMethodDescriptor().getServiceName();
-                if (RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service)) {
-                    ByteString self =
-                            ByteString.copyFromUtf8(identities.apply(0).member());
-                    return new RaftCall<>(
-                            call,
-                            next.startCall(withoutNeedlessAnswers(call), headers),
-                            self,
-                            executorOf(call, headers) != null,
-                            closing,
-                            admission,
-                            installing,
-                            callBroke);
-                }
                 if (!Rpc.MEMBER.equals(service) && !Calls.NAME.equals(service)) {
                     return refuse(call, Status.PERMISSION_DENIED, "this port serves the members of the cluster only");
                 }
@@ -119,157 +79,9 @@ public final class RaftPort {
         };
     }
 
-    private static <Q, A> ServerCall<Q, A> withoutNeedlessAnswers(ServerCall<Q, A> call) {
-        return new SimpleForwardingServerCall<>(call) {
-            @Override
-            public void sendMessage(A answer) {
-                if (!(answer instanceof AppendEntriesReplyProto reply
-                        && reply.getServerReply().getCallId() == NO_ANSWER
-                        && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS)) {
-                    super.sendMessage(answer);
-                }
-            }
-        };
-    }
-
-    private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, Status status, String reason) {
+    /** Ends a call. Returns a listener that ignores its messages. */
+    public static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, Status status, String reason) {
         call.close(status.withDescription(reason), new Metadata());
         return new ServerCall.Listener<>() {};
-    }
-
-    /**
-     * Passes on what another member sends to this one, until this one is closing. Ratis checks the group of a message, but
-     * not its receiver. So a server at the address of a lost member would vote for both.
-     */
-    private static final class RaftCall<Q> extends SimpleForwardingServerCallListener<Q> {
-        private final ServerCall<Q, ?> call;
-        private final ByteString self;
-
-        /** Whether the thread of the connection handles the messages. It serves all groups, so it must not wait. */
-        private final boolean direct;
-
-        private final BooleanSupplier closing;
-        private final RaftAdmission admission;
-
-        /** The groups for which Ratis handles a request to fetch blocks now, in any call. */
-        private final Set<RaftGroupId> installing;
-
-        private final Runnable callBroke;
-        private boolean refused;
-
-        RaftCall(
-                ServerCall<Q, ?> call,
-                ServerCall.Listener<Q> target,
-                ByteString self,
-                boolean direct,
-                BooleanSupplier closing,
-                RaftAdmission admission,
-                Set<RaftGroupId> installing,
-                Runnable callBroke) {
-            super(target);
-            this.call = call;
-            this.self = self;
-            this.direct = direct;
-            this.closing = closing;
-            this.admission = admission;
-            this.installing = installing;
-            this.callBroke = callBroke;
-        }
-
-        private boolean isOver() {
-            return refused || closing.getAsBoolean();
-        }
-
-        @Override
-        public void onMessage(Q message) {
-            if (isOver()) {
-                return;
-            }
-            RaftRpcRequestProto header = header(message);
-            ByteString receiver = header.getReplyId();
-            if (!receiver.equals(self)) {
-                end(STRANGER, "it is " + self.toStringUtf8() + ", not " + receiver.toStringUtf8());
-                return;
-            }
-            RaftGroupId group = ProtoUtils.toRaftGroupId(header.getRaftGroupId());
-            if (!admit(group, message)) {
-                end(Status.UNAVAILABLE, "this member does not take part in that group now");
-            } else if (!(message instanceof InstallSnapshotRequestProto install)) {
-                super.onMessage(message);
-            } else if (admission.isOutdated(group, install) || !installing.add(group)) {
-                // Ratis writes the list of the members without a lock, so two requests would share one temporary file.
-                end(Status.UNAVAILABLE, "this request to fetch blocks is outdated, or another one is being handled");
-            } else {
-                try {
-                    super.onMessage(message);
-                } finally {
-                    installing.remove(group);
-                }
-            }
-        }
-
-        private void end(Status status, String reason) {
-            refused = true;
-            refuse(call, status, reason);
-        }
-
-        /**
-         * A call with a thread of its own waits here while the disk hangs, because inside Ratis it would hold locks and memory.
-         * It also waits until the entries that it repeats are synced.
-         */
-        private boolean admit(RaftGroupId group, Q message) {
-            if (direct) {
-                return message instanceof AppendEntriesRequestProto append
-                        && admission.follows(group, append)
-                        && !admission.isSyncing(group, append);
-            }
-            while ((admission.hangs(group) && !isHeartbeatOfLeader(group, message))
-                    || (message instanceof AppendEntriesRequestProto append && admission.isSyncing(group, append))) {
-                if (isOver() || Context.current().isCancelled()) {
-                    return false;
-                }
-                LockSupport.parkNanos(DISK_WAIT_NANOS);
-            }
-            if (message instanceof RequestVoteRequestProto) {
-                admission.prepareVote(group);
-            }
-            return !admission.isInactive(group);
-        }
-
-        private boolean isHeartbeatOfLeader(RaftGroupId group, Q message) {
-            return message instanceof AppendEntriesRequestProto append
-                    && append.getEntriesCount() == 0
-                    && admission.follows(group, append);
-        }
-
-        private static RaftRpcRequestProto header(Object message) {
-            if (message instanceof AppendEntriesRequestProto append) {
-                return append.getServerRequest();
-            }
-            if (message instanceof RequestVoteRequestProto vote) {
-                return vote.getServerRequest();
-            }
-            if (message instanceof InstallSnapshotRequestProto install) {
-                return install.getServerRequest();
-            }
-            return message instanceof StartLeaderElectionRequestProto election
-                    ? election.getServerRequest()
-                    : RaftRpcRequestProto.getDefaultInstance();
-        }
-
-        @Override
-        public void onHalfClose() {
-            if (!isOver()) {
-                super.onHalfClose();
-            }
-        }
-
-        @Override
-        public void onCancel() {
-            if (!isOver()) {
-                callBroke.run();
-                super.onCancel();
-            }
-        }
     }
 }

@@ -66,7 +66,7 @@ public final class LogCopies {
     }
 
     /** Keeps the content of a file that is about to be cut. Returns the copy. */
-    static Path keepTorn(Path replica, Path file, byte[] content) throws IOException {
+    public static Path keepTorn(Path replica, Path file, byte[] content) throws IOException {
         return Files.write(Files.createTempFile(replica, TORN, "-" + file.getFileName()), content);
     }
 

@@ -1,7 +1,6 @@
-package io.blockdb.raft.log;
+package io.blockdb.raft.ratis;
 
 import java.io.IOException;
-import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -24,24 +23,13 @@ public final class OpenLogFile {
         private static final Method ROLL = method(SegmentedRaftLogCache.class, "rollOpenSegment", boolean.class);
         private static final Method HAS_ENTRIES = method(LogSegment.class, "hasEntries");
         private static final Method START = method(LogSegment.class, "getStartIndex");
-        private static final Field WRITER = field("fileLogWorker");
-        private static final Field EVICTION = field("cacheEviction");
+        private static final Field WRITER = field(SegmentedRaftLog.class, "fileLogWorker");
+        private static final Field EVICTION = field(SegmentedRaftLog.class, "cacheEviction");
+        private static final Field STREAM = field(WRITER.getType(), "out");
         private static final Method ROLL_FILE = method(WRITER.getType(), "rollLogSegment", LogSegment.class);
     }
 
     private OpenLogFile() {}
-
-    /** Fails at the start, and not at the first erasure, if another version of Ratis lacks what this class calls. */
-    public static void requireSupported() throws IOException {
-        try {
-            MethodHandles.lookup().ensureInitialized(RatisInternals.class);
-        } catch (IllegalAccessException | LinkageError e) {
-            throw new IOException(
-                    "this version of Ratis closes its log files in another way, so erased values would stay in them."
-                            + " Use the version that BlockDB was built with",
-                    e);
-        }
-    }
 
     private static Method method(Class<?> type, String name, Class<?>... parameters) {
         try {
@@ -53,9 +41,9 @@ public final class OpenLogFile {
         }
     }
 
-    private static Field field(String name) {
+    private static Field field(Class<?> type, String name) {
         try {
-            Field field = SegmentedRaftLog.class.getDeclaredField(name);
+            Field field = type.getDeclaredField(name);
             field.setAccessible(true);
             return field;
         } catch (NoSuchFieldException e) {
@@ -64,7 +52,7 @@ public final class OpenLogFile {
     }
 
     /**
-     * Ends the thread that evicts entries from the cache of a log that is about to be closed. Ratis would wait for that
+     * Change "eviction ends first": ends the thread that evicts entries from the cache of a log that is about to be closed. Ratis would wait for that
      * thread while it holds the lock that the thread waits for.
      */
     public static void prepareClosing(RaftLog log) {
@@ -85,7 +73,16 @@ public final class OpenLogFile {
         }
     }
 
-    /** Closes the file and begins the next one, if it has an entry at or before an index. */
+    /** What Ratis writes the file with: another object for each file. Only the thread that writes may ask. */
+    static Object stream(RaftLog log) {
+        try {
+            return RatisInternals.STREAM.get(RatisInternals.WRITER.get(log));
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Change "close a file early": closes the file and begins the next one, if it has an entry at or before an index. */
     public static void close(RaftLog log, long index) throws IOException {
         SegmentedRaftLog files = (SegmentedRaftLog) log;
         AutoCloseableLock lock = files.writeLock();

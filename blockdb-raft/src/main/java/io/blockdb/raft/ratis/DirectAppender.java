@@ -1,15 +1,14 @@
-package io.blockdb.raft;
+package io.blockdb.raft.ratis;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.raft.calls.MemberChannels;
-import io.blockdb.raft.calls.RaftPort;
-import io.blockdb.raft.log.OpenLogFile;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -24,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The short way from the leader to a follower that has confirmed everything that it was sent. It carries the messages of
- * Ratis, but the thread that has something to send sends it, and the threads of the connection handle request and answer.
+ * Change "direct appender": the short way to a follower that has confirmed everything that it was sent. It carries the messages
+ * of Ratis, but the thread that has something to send sends it, and the threads of the connection handle request and answer.
  *
  * <p>This appender knows only success. It changes nothing in Ratis until the follower has confirmed a request. After any other
  * outcome it closes, and the appender of Ratis sends the same entries. That appender also sends all heartbeats and large
@@ -71,7 +70,7 @@ final class DirectAppender {
     /** One call. Its first request has no entries, so a dead connection delays none. */
     private final class Stream extends ClientCall.Listener<AppendEntriesReplyProto> {
         final ClientCall<AppendEntriesRequestProto, AppendEntriesReplyProto> call =
-                channels.appendEntries(follower.getPeer());
+                channels.directCall(follower.getPeer(), RaftServerProtocolServiceGrpc.getAppendEntriesMethod());
 
         boolean answered;
 
@@ -83,7 +82,8 @@ final class DirectAppender {
         public void onMessage(AppendEntriesReplyProto reply) {
             if (reply.getResult() != AppendResult.SUCCESS) {
                 failed(this, reply.getResult());
-            } else if (reply.getServerReply().getCallId() != RaftPort.NO_ANSWER) { // An older release answers all.
+            } else if (reply.getServerReply().getCallId()
+                    != RaftCallFilter.NO_ANSWER) { // An older release answers all.
                 confirmed(this, reply);
             }
         }
@@ -168,7 +168,7 @@ final class DirectAppender {
                 ? null
                 : appender.getLeaderState()
                         .newAppendEntriesRequestProto(
-                                follower, entries, previous, needsAnswer ? next : RaftPort.NO_ANSWER);
+                                follower, entries, previous, needsAnswer ? next : RaftCallFilter.NO_ANSWER);
         // The log of a former leader may have changed while it was read.
         if (request == null || !appender.isRunning()) {
             close("the log is purged, or the term is over");

@@ -1,5 +1,6 @@
-package io.blockdb.raft.log;
+package io.blockdb.raft.ratis;
 
+import io.blockdb.raft.log.LogCopies;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -12,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cuts off an entry that was being written when the machine stopped. Nobody was told that it is durable, but Ratis does not open a
+ * Change "torn entry": cuts off an entry that was being written when the machine stopped. Nobody was told that it is durable, but Ratis does not open a
  * log that ends with it.
  *
  * <p>An entry is its length as a varint, its bytes, and a CRC32C of both. Zeros follow the last one. If a valid entry follows the bad

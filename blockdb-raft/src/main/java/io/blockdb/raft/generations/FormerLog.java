@@ -1,4 +1,4 @@
-package io.blockdb.raft.log;
+package io.blockdb.raft.generations;
 
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.LedgerPoint;
@@ -6,6 +6,14 @@ import io.blockdb.base.Position;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Engine;
 import io.blockdb.db.Proposal;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.Generation;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.log.LogFiles;
+import io.blockdb.raft.log.ProposalCodec;
+import io.blockdb.raft.log.ProposalHeader;
+import io.blockdb.raft.log.RaftPositions;
+import io.blockdb.raft.ratis.LogSegments;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -14,7 +22,6 @@ import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +38,7 @@ public final class FormerLog {
     private static final Logger LOG = LoggerFactory.getLogger(FormerLog.class);
 
     private final RaftGroupId group;
-    private final List<LogSegmentPath> files;
+    private final List<Path> files;
 
     /** How far the ledger has the log. */
     private final TermIndex applied;
@@ -61,19 +68,17 @@ public final class FormerLog {
      */
     public FormerLog(Path log, Path directory, Engine engine) throws IOException {
         this.group = LogFiles.groupOf(log);
-        this.files = LogFiles.segments(log);
+        this.files = LogSegments.list(log);
         AppliedPoint recorded = AppliedPoint.read(directory, group);
         LedgerPoint head = engine.head();
         TermIndex ofHead = head == null ? null : RaftPositions.termIndex(group, head.position());
         this.applied = later(
                 ofHead == null ? TermIndex.INITIAL_VALUE : ofHead,
                 recorded == null ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(recorded.term(), recorded.index()));
+        LogSegments.cutTornEntry(log, directory);
         TermIndex end = applied;
-        for (LogSegmentPath file : files) {
-            if (LogFiles.isOpen(file)) {
-                TornEntry.cut(file.getPath(), directory);
-            }
-            for (LogEntryProto entry : LogFiles.read(file)) {
+        for (Path file : files) {
+            for (LogEntryProto entry : LogSegments.read(file)) {
                 end = later(end, TermIndex.valueOf(entry));
             }
         }
@@ -94,8 +99,8 @@ public final class FormerLog {
         long before = engine.publishedBlocks();
         TermIndex ofHead = RaftPositions.termIndex(group, engine.appliedPosition());
         long next = later(applied, ofHead == null ? applied : ofHead).getIndex() + 1;
-        for (LogSegmentPath file : files) {
-            for (LogEntryProto entry : LogFiles.read(file)) {
+        for (Path file : files) {
+            for (LogEntryProto entry : LogSegments.read(file)) {
                 if (entry.getIndex() == next) {
                     apply(engine, entry);
                     next++;

@@ -1,4 +1,4 @@
-package io.blockdb.raft.log;
+package io.blockdb.raft.ratis;
 
 import java.util.Collection;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.apache.ratis.metrics.RatisMetricRegistry;
 import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 
-/** Discards the metrics of Ratis. Nobody reads them, and Ratis updates a dozen histograms for each entry of its log. */
+/** Change "no metrics": nobody reads the metrics of Ratis, and it updates a dozen histograms for each entry. */
 public final class NoOpMetricRegistries extends MetricRegistries {
     private record NoOpRegistry(MetricRegistryInfo getMetricRegistryInfo) implements RatisMetricRegistry, LongCounter {
         @Override

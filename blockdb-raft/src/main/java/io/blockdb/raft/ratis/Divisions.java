@@ -1,0 +1,92 @@
+package io.blockdb.raft.ratis;
+
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.ProtoUtils;
+
+/** Calls that Ratis keeps to itself. A division is a server's part of one group. */
+public final class Divisions {
+    private Divisions() {}
+
+    /** Change "direct proposal": the server would hand the request to another thread and wait for it. */
+    public static CompletableFuture<RaftClientReply> submit(RaftServer.Division division, RaftClientRequest request)
+            throws IOException {
+        return ((RaftClientAsynchronousProtocol) division).submitClientRequestAsync(request);
+    }
+
+    /** Change "new connections": Ratis does not test its connections, so it would wait until the kernel gives up. */
+    public static void reconnect(RaftServer server, RaftPeerId member) {
+        server.getServerRpc().handleException(member, new IOException("the connection may be dead"), true);
+    }
+
+    /**
+     * Change "vote of a new member": Ratis lets a new member vote only after a leader has told it that it was added. If the leader is
+     * lost before, the next election may need that vote. A candidate asks only members, so its request says the same.
+     */
+    static void startVoting(RaftServer.Division division) {
+        synchronized (division) { // Ratis holds this lock when a leader's message ends the start.
+            try {
+                if (division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
+                    Method start = division.getClass().getDeclaredMethod("startAsPeer", RaftPeerRole.class);
+                    start.setAccessible(true);
+                    start.invoke(division, RaftPeerRole.FOLLOWER);
+                }
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException("Ratis did not let this new member vote", e);
+            }
+        }
+    }
+
+    /** Change "end of a failed handover": Ratis keeps one that fails at once, and refuses all writes until the next election. */
+    public static void endTransfer(RaftServer.Division division) throws IOException {
+        try {
+            Method end = division.getClass().getDeclaredMethod("onGroupLeaderElected");
+            end.setAccessible(true);
+            end.invoke(division);
+        } catch (ReflectiveOperationException e) {
+            throw new IOException("Ratis did not end a transfer of the lead", e);
+        }
+    }
+
+    /** Change "early election": makes a follower a candidate now, with the request by which a leader hands over. */
+    public static void campaign(RaftServer.Division division, RaftPeerId formerLeader) throws IOException {
+        division.getRaftServer().startLeaderElection(electionRequest(division, formerLeader, division.getId()));
+    }
+
+    /**
+     * Change "nomination": asks a follower to become a candidate now. The handover of Ratis would wait for the leader's own disk.
+     * Returns false if the follower refuses, as it does while it lacks entries.
+     */
+    public static boolean nominate(RaftServer.Division division, RaftPeerId follower) throws IOException {
+        return division.getRaftServer()
+                .getServerRpc()
+                .startLeaderElection(electionRequest(division, division.getId(), follower))
+                .getServerReply()
+                .getSuccess();
+    }
+
+    private static StartLeaderElectionRequestProto electionRequest(
+            RaftServer.Division division, RaftPeerId formerLeader, RaftPeerId candidate) {
+        TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+        return StartLeaderElectionRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(formerLeader.toByteString())
+                        .setReplyId(candidate.toByteString())
+                        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(
+                                division.getMemberId().getGroupId())))
+                .setLeaderLastEntry(last == null ? TermIndexProto.getDefaultInstance() : last.toProto())
+                .build();
+    }
+}

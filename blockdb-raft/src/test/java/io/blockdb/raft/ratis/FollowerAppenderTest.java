@@ -1,0 +1,73 @@
+package io.blockdb.raft.ratis;
+
+import static io.blockdb.raft.ratis.PatchedGroup.await;
+import static io.blockdb.raft.ratis.PatchedGroup.disk;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.AwaitForSignal;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A leader and one follower. No heartbeat is due during a test, so none can hide a message that is missing. */
+@Timeout(60)
+class FollowerAppenderTest {
+    private PatchedGroup group;
+    private RaftServer.Division leader;
+    private RaftServer.Division follower;
+    private FollowerAppender appender;
+
+    @BeforeEach
+    void start(@TempDir Path root) throws IOException {
+        group = new PatchedGroup(root, "a", "b");
+        leader = group.start("a");
+        follower = group.start("b");
+        PatchedGroup.elect(leader);
+        appender = group.awaited.appenders.get(0);
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        group.close();
+    }
+
+    @Test
+    void aFollowerLearnsOfACommitWithoutAHeartbeat() throws IOException {
+        for (int i = 0; i < 3; i++) {
+            long index = group.propose(leader, 1);
+
+            await("the follower knows the commit", () -> follower.getRaftLog().getLastCommittedIndex() == index);
+        }
+    }
+
+    /** The second appender has no thread that would take the signal. */
+    @Test
+    void aSignalBeforeTheSleepIsKept() throws InterruptedException {
+        AwaitForSignal signal = new FollowerAppender(
+                        leader, appender.getLeaderState(), appender.getFollower(), group.channels, group.awaited)
+                .getEventAwaitForSignal();
+
+        signal.signal();
+
+        assertTrue(signal.await(1, TimeUnit.MILLISECONDS));
+    }
+
+    /** Ratis asks for a heartbeat whenever it wakes up while a request is under way. */
+    @Test
+    void aBusyFollowerGetsNoHeartbeatThatIsNotDue() throws IOException {
+        await("the follower knows the first commit", () -> follower.getRaftLog().getLastCommittedIndex() == 0);
+        disk(follower).syncs = new CompletableFuture<>();
+        long index = group.propose(leader, 1);
+        await("the entry arrives", () -> follower.getRaftLog().getNextIndex() > index);
+
+        assertNull(appender.newAppendEntriesRequest(0, true));
+    }
+}

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.Author;
 import io.blockdb.cli.data.ImportJournal;
 import io.blockdb.cli.data.ImportJournal.ResumePoint;
 import io.blockdb.cli.database.EmbeddedDatabase;
@@ -112,8 +113,10 @@ final class ImportResumeTest {
 
     @Test
     void progressIsKnownAfterTheRequestIdExpired() throws IOException {
-        ImportJournal journal = ImportJournal.of(file("rows.csv", 5), List.of("csv"), content -> {}, bytes -> {});
-        ImportJournal other = ImportJournal.of(file("rows.csv", 5), List.of("tsv"), content -> {}, bytes -> {});
+        ImportJournal journal =
+                ImportJournal.of(file("rows.csv", 5), Author.NONE, List.of("csv"), content -> {}, bytes -> {});
+        ImportJournal other =
+                ImportJournal.of(file("rows.csv", 5), Author.NONE, List.of("tsv"), content -> {}, bytes -> {});
         long daysAgo = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now().minus(Duration.ofDays(3)));
         Environment system = Environment.system();
         Environment early = new Environment(system.fileSystem(), () -> daysAgo, system.randomness());

@@ -3,6 +3,7 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.DatabaseStatistics;
@@ -88,7 +89,7 @@ final class PrefixDeletionTest {
         CliSession session = new CliSession(streams, InstantSource.system());
         DatabaseProvider source =
                 new Meddled(new OneShotDatabaseProvider(cli.directory(), Options.defaults(), session.messages()));
-        new PrefixDeletion(session, TABLE, bytes("k")).run(source, true, OutputFormat.TABLE);
+        new PrefixDeletion(session, TABLE, bytes("k"), Author.NONE).run(source, true, OutputFormat.TABLE);
         session.out().flush();
         assertEquals("Successfully deleted 2,498 keys\n", out.toString(StandardCharsets.UTF_8));
         assertEquals(

@@ -211,7 +211,7 @@ class WatchCommandTest {
             assertTrue(lines.get(3).contains(",delete,v,b,"), out);
             String table = cli.run("watch", "a", "--from", "0", "--count", "1", "-o", "table")
                     .done();
-            assertTrue(table.matches("(?s) *SEQUENCE TIME +KIND +KEY\n *\\d+ \\S+Z +put +a\n"), table);
+            assertTrue(table.matches("(?s) *SEQUENCE TIME +KIND +KEY +AUTHOR\n *\\d+ \\S+Z +put +a +-\n"), table);
             List<String> all = cli.run(
                             "watch", "--all-tables", "--from", "0", "--count", "3", "--values", "-o", "table")
                     .done()

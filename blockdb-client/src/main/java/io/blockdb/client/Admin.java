@@ -3,6 +3,7 @@ package io.blockdb.client;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.trust.TrustedDatabase;
@@ -137,7 +138,7 @@ public final class Admin {
      * @param wait how long the server waits for the members of its cluster
      */
     public Map<String, Object> erase(Key key, long sequence, String reason, Duration wait) {
-        return runner.call(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, wait)
+        return runner.call(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, Author.NONE, wait)
                 .in(ledger)
                 .within(wait.plus(runner.transport().timeout()))
                 .map(ResponseFields::asMap));

@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Author;
 import io.blockdb.client.wire.Write;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ public final class Batch {
     private final Map<Key, Long> conditions = new HashMap<>(0);
 
     private @Nullable String idempotencyKey;
+    private Author onBehalfOf = Author.NONE;
 
     /** One write. Its value is null for a delete, and its lifetime is 0 if it does not expire. */
     private record Operation(Key key, byte @Nullable [] value, long ttlSeconds) {}
@@ -94,6 +96,21 @@ public final class Batch {
         }
         this.idempotencyKey = key;
         return this;
+    }
+
+    /**
+     * Records an end user in each entry, beside the caller. A batch with an earlier idempotency key must repeat both texts.
+     *
+     * @param reference such as the number of a ticket, or null
+     * @throws IllegalArgumentException if {@link Author#onBehalfOf} refuses a text
+     */
+    public Batch onBehalfOf(String endUser, @Nullable String reference) {
+        this.onBehalfOf = Author.onBehalfOf(endUser, reference);
+        return this;
+    }
+
+    Author onBehalfOf() {
+        return onBehalfOf;
     }
 
     /** Number of operations. */

@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.trust.HttpProofs;
@@ -148,19 +149,29 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if there is no such entry, or its table was not erasable when it was written
      */
     public long erase(Key key, long sequence, String reason) {
-        return writes.entry(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, null));
+        return erase(key, sequence, reason, Author.NONE);
+    }
+
+    /** Like {@link #erase(Key, long, String)}, for the end user of {@link Author#onBehalfOf}. */
+    public long erase(Key key, long sequence, String reason, Author onBehalfOf) {
+        return writes.entry(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, onBehalfOf, null));
     }
 
     // ---- Transactions
 
     /** Begins a transaction. The caller commits or closes it. */
     public Transaction begin() {
-        return new Transaction(runner, false, writes::checked);
+        return begin(Author.NONE);
+    }
+
+    /** Like {@link #begin()}, for the end user of {@link Author#onBehalfOf}. */
+    public Transaction begin(Author onBehalfOf) {
+        return new Transaction(runner, false, onBehalfOf, writes::checked);
     }
 
     /** Begins a transaction that only reads. It may read any amount, and meets no conflict. */
     public Transaction beginReadOnly() {
-        return new Transaction(runner, true, writes::checked);
+        return new Transaction(runner, true, Author.NONE, writes::checked);
     }
 
     /**
@@ -168,7 +179,12 @@ public final class BlockDbClient implements AutoCloseable {
      * work runs again, for as long as {@link BlockDbClientBuilder#retryFor} allows. If it throws, nothing is written.
      */
     public <T extends @Nullable Object> T transact(Function<Transaction, T> work) {
-        return Transaction.repeat(runner, this::begin, work);
+        return transact(Author.NONE, work);
+    }
+
+    /** Like {@link #transact(Function)}, for the end user of {@link Author#onBehalfOf}. */
+    public <T extends @Nullable Object> T transact(Author onBehalfOf, Function<Transaction, T> work) {
+        return Transaction.repeat(runner, () -> begin(onBehalfOf), work);
     }
 
     // ---- Tables

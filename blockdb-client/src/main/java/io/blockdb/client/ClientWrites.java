@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.client.wire.AdminCalls;
@@ -43,14 +44,15 @@ final class ClientWrites {
     }
 
     Function<CancellableOperation, CompletableFuture<Commit>> of(Batch batch, boolean asBatch) {
-        return unchecked(batch.writes(), asBatch, batch.idempotencyKey())
+        return unchecked(batch.writes(), batch.onBehalfOf(), asBatch, batch.idempotencyKey())
                 .andThen(sent -> sent.thenCompose(this::checked));
     }
 
     /** A write whose answer has no effect on what the client knows. */
     Function<CancellableOperation, CompletableFuture<Commit>> unchecked(
-            List<Write> writes, boolean asBatch, @Nullable String idempotencyKey) {
-        ApiCall<Commit> call = IdempotentWriter.call(writes, asBatch).in(ledger).map(ResultConverter::commit);
+            List<Write> writes, Author onBehalfOf, boolean asBatch, @Nullable String idempotencyKey) {
+        ApiCall<Commit> call =
+                IdempotentWriter.call(writes, onBehalfOf, asBatch).in(ledger).map(ResultConverter::commit);
         return operation -> writer.send(operation, call, writes, idempotencyKey);
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.client.trust.WriteCheck;
 import io.blockdb.client.wire.ApiCall;
@@ -40,18 +41,22 @@ public final class Transaction implements AutoCloseable {
     private @Nullable BlockDbClientException setback;
 
     /** @param check fails if a commit belongs to another database */
-    Transaction(OperationRunner runner, boolean readOnly, Function<Commit, CompletableFuture<Commit>> check) {
+    Transaction(
+            OperationRunner runner,
+            boolean readOnly,
+            Author onBehalfOf,
+            Function<Commit, CompletableFuture<Commit>> check) {
         this.runner = runner;
-        this.calls = runner.call(TxCalls.begin(readOnly));
+        this.calls = runner.call(TxCalls.begin(readOnly, null, onBehalfOf));
         this.check = check;
         this.verified = null;
     }
 
     /** A transaction whose commit is verified. */
-    Transaction(OperationRunner runner, WriteCheck verified) {
+    Transaction(OperationRunner runner, Author onBehalfOf, WriteCheck verified) {
         String nonce = WriteCheck.newNonce();
         this.runner = runner;
-        this.calls = runner.call(TxCalls.begin(nonce));
+        this.calls = runner.call(TxCalls.begin(false, nonce, onBehalfOf));
         this.check = CompletableFuture::completedFuture;
         this.verified = verified;
         WriteCheck.requireFresh(calls.id(), nonce);

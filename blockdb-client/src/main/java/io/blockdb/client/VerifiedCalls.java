@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.client.trust.DiffRead;
 import io.blockdb.client.trust.ReceiptRead;
@@ -63,10 +64,10 @@ public final class VerifiedCalls {
 
     private ProvedCommit write(Batch batch, boolean asBatch) {
         var operations = batch.writes();
-        WriteCheck check = new WriteCheck(trusted);
+        WriteCheck check = new WriteCheck(trusted, batch.onBehalfOf());
         operations.forEach(check::sent);
         String id = Objects.requireNonNullElseGet(batch.idempotencyKey(), WriteCheck::newRequestId);
-        Commit hint = runner.await(writes.unchecked(operations, asBatch, id));
+        Commit hint = runner.await(writes.unchecked(operations, batch.onBehalfOf(), asBatch, id));
         return check.batch(id, hint.ledgerId(), hint.existing());
     }
 
@@ -75,7 +76,12 @@ public final class VerifiedCalls {
      * Transaction#proved} then has their places. Its reads are not proved.
      */
     public Transaction begin() {
-        return new Transaction(runner, new WriteCheck(trusted));
+        return begin(Author.NONE);
+    }
+
+    /** Like {@link #begin()}, for the end user of {@link Author#onBehalfOf}. */
+    public Transaction begin(Author onBehalfOf) {
+        return new Transaction(runner, onBehalfOf, new WriteCheck(trusted, onBehalfOf));
     }
 
     /**
@@ -84,7 +90,12 @@ public final class VerifiedCalls {
      * @return empty if the work has sent no write
      */
     public Optional<ProvedCommit> transact(Consumer<Transaction> work) {
-        return Transaction.repeat(runner, this::begin, transaction -> {
+        return transact(Author.NONE, work);
+    }
+
+    /** Like {@link #transact(Consumer)}, for the end user of {@link Author#onBehalfOf}. */
+    public Optional<ProvedCommit> transact(Author onBehalfOf, Consumer<Transaction> work) {
+        return Transaction.repeat(runner, () -> begin(onBehalfOf), transaction -> {
                     work.accept(transaction);
                     return transaction;
                 })

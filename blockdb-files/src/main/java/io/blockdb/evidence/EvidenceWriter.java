@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.anchors.EndorsedNotes;
+import io.blockdb.base.Author;
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
@@ -184,7 +185,7 @@ public final class EvidenceWriter {
 
     private void names() throws IOException {
         for (String id : authors) {
-            String name = rights.audits() || id.equals(rights.principal())
+            String name = rights.audits() || Author.parse(id).principal().equals(rights.principal())
                     ? Entry.Author.of(id, replica).name()
                     : null;
             if (name != null) {

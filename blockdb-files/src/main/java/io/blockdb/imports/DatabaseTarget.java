@@ -1,5 +1,6 @@
 package io.blockdb.imports;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
@@ -13,10 +14,12 @@ import java.util.stream.IntStream;
 public final class DatabaseTarget implements ImportTarget {
     private final ImportDatabase db;
     private final TablePolicies policies;
+    private final Author onBehalfOf;
     private ImportedRange written;
 
     /** @param written the entries that this run of the import wrote before it was interrupted */
-    public DatabaseTarget(ImportDatabase db, ImportedRange written) {
+    public DatabaseTarget(ImportDatabase db, ImportedRange written, Author onBehalfOf) {
+        this.onBehalfOf = onBehalfOf;
         this.db = db;
         this.policies = new TablePolicies(db);
         this.written = written;
@@ -41,7 +44,7 @@ public final class DatabaseTarget implements ImportTarget {
 
     @Override
     public List<Boolean> write(ImportBatch batch) throws IOException {
-        Commit commit = db.write(batch.writes());
+        Commit commit = db.write(batch.writes().onBehalfOf(onBehalfOf));
         if (!commit.existing()) {
             written = written.and(commit);
             return List.of();

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.Internal;
 import io.blockdb.db.RecordChange.Event;
 import io.blockdb.db.RecordChange.Kind;
@@ -143,7 +144,8 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         }
         if (!hasWantedEvent && query.wants(kind)) {
             hasWantedEvent = query.authors().isEmpty()
-                    || query.authors().contains(event.get().author());
+                    || query.authors().stream()
+                            .anyMatch(Author.parse(event.get().author())::matches);
         }
     }
 

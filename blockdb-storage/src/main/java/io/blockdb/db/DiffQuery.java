@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.EntryLeaf;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param table the table
  * @param range the keys
  * @param kinds empty for all
- * @param authors as the ledger has them; empty for all
+ * @param authors as in {@link Author#matches}; empty for all
  * @param where conditions as for {@link Query#where(String)}. Some value that the record had in the period must meet them
  * @param sum the fields that the totals add up, as for {@link Query#sum(String)}
  * @param output what a page has
@@ -64,7 +65,7 @@ public record DiffQuery(
         return new DiffQuery(table, range, List.of(wanted), authors, where, sum, output, limit, position);
     }
 
-    /** Only records with an event by this author. */
+    /** Only records with an event by this author or end user, as in {@link Author#matches}. */
     public DiffQuery by(String author) {
         int length = author.getBytes(UTF_8).length;
         if (length > EntryLeaf.AUTHOR_LENGTH_MAX) {

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.KeyMap;
 import io.blockdb.db.commit.ReadRanges;
@@ -63,7 +64,7 @@ public final class Transaction implements AutoCloseable {
     /** The savepoints that were not undone, oldest first. */
     private final List<Savepoint> savepoints = new ArrayList<>(0);
 
-    private String author = "";
+    private Author author = Author.NONE;
     private List<Condition.Unchanged> rights = List.of();
     private boolean ended;
 
@@ -102,7 +103,13 @@ public final class Transaction implements AutoCloseable {
 
     /** Sets the author of the entries, as {@link WriteBatch#author}. */
     public Transaction author(String name) {
-        this.author = name;
+        this.author = author.through(name);
+        return this;
+    }
+
+    /** Names the end user of the entries, as {@link WriteBatch#onBehalfOf(String, String)}. */
+    public Transaction onBehalfOf(String endUser, @Nullable String reference) {
+        this.author = Author.onBehalfOf(endUser, reference).through(author.principal());
         return this;
     }
 
@@ -469,7 +476,7 @@ public final class Transaction implements AutoCloseable {
 
     /** The writes, on the condition that nothing that was read has changed; null if there are none. */
     private @Nullable WriteBatch batch() throws IOException {
-        WriteBatch batch = new WriteBatch().author(author);
+        WriteBatch batch = new WriteBatch().author(author.toString());
         writes.forEach((table, key, written) -> {
             byte[] value = written.value();
             if (value != null) {

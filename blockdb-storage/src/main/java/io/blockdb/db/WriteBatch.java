@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class WriteBatch {
     private final List<Operation> operations = new ArrayList<>();
     private final List<Condition> conditions = new ArrayList<>(0);
-    private String author = "";
+    private Author author = Author.NONE;
     private byte @Nullable [] requestId;
 
     /** Puts a key into table {@code default}. */
@@ -78,7 +79,8 @@ public final class WriteBatch {
 
     /** A copy of this batch with other conditions. */
     public WriteBatch withConditions(List<? extends Condition> others) {
-        WriteBatch copy = new WriteBatch().author(author);
+        WriteBatch copy = new WriteBatch();
+        copy.author = author;
         copy.operations.addAll(operations);
         copy.conditions.addAll(others);
         copy.requestId = requestId;
@@ -99,9 +101,26 @@ public final class WriteBatch {
     /**
      * Sets the author of the entries: an opaque id of at most 255 bytes of UTF-8 without control characters. Every
      * entry stores it.
+     *
+     * @throws IllegalArgumentException if the batch has an end user, and the name is no id of a principal
      */
     public WriteBatch author(String name) {
-        this.author = name;
+        this.author = author.through(name);
+        return this;
+    }
+
+    /** As {@link #onBehalfOf(Author)}, with the limits of {@link Author#onBehalfOf}. The reference may be null. */
+    public WriteBatch onBehalfOf(String endUser, @Nullable String reference) {
+        return onBehalfOf(Author.onBehalfOf(endUser, reference));
+    }
+
+    /**
+     * Records the end user and the reference of an author in each entry, beside {@link #author(String)}.
+     *
+     * @throws IllegalArgumentException if the author of the batch is neither empty nor the id of a principal
+     */
+    public WriteBatch onBehalfOf(Author endUser) {
+        this.author = endUser.through(author.principal());
         return this;
     }
 
@@ -136,9 +155,9 @@ public final class WriteBatch {
         return Collections.unmodifiableList(conditions);
     }
 
-    /** The author, or an empty string. */
+    /** The author as the ledger will have it, with the end user; or an empty string. */
     public String author() {
-        return author;
+        return author.toString();
     }
 
     /** The request id, or null. */

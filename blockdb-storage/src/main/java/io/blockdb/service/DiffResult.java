@@ -1,6 +1,7 @@
 package io.blockdb.service;
 
 import io.blockdb.access.Principal;
+import io.blockdb.base.Author;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.RecordChange;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param from where the period begins; null if that is before the first entry
  * @param to where it ends
  * @param page the changes
- * @param names by their ids, the names of those authors of the page that are principals and that the caller may see
+ * @param names for each author of the page as the ledger has it, the name of its principal, if the caller may see it
  */
 public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Map<String, String> names) {
     /** Computes a page. */
@@ -33,7 +34,7 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
     /**
      * Reads a page, and translates between the ids and the names of principals.
      *
-     * @param named whether the caller may see the name of an id
+     * @param named whether the caller may see the name of an author's principal
      * @throws IllegalArgumentException if an empty result may only mean that the author's name is misspelt or hidden
      */
     public static DiffResult read(
@@ -48,20 +49,25 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
         List<Principal> principals =
                 authors.isEmpty() ? List.of() : replica.principals().list();
         for (Principal principal : principals) {
-            if (query.authors().stream().anyMatch(name -> name.equals(principal.name()))
-                    && named.test(principal.id())) {
-                authors.add(principal.id());
+            for (String wanted : query.authors()) {
+                // The name of a principal also stands for its id before an end user, as in web-shop/ann.
+                if ((wanted + "/").startsWith(principal.name() + "/") && named.test(principal.id())) {
+                    authors.add(
+                            principal.id() + wanted.substring(principal.name().length()));
+                }
             }
         }
         DiffPage page = pages.read(query.by(authors));
         // A program may record any text as the author, so only an empty result shows that a name is wrong.
         if (!principals.isEmpty()
-                && authors.stream().noneMatch(author -> author.isEmpty() || Principal.isId(author))
+                && authors.stream()
+                        .map(author -> Author.parse(author).principal())
+                        .noneMatch(id -> id.isEmpty() || Principal.isId(id))
                 && query.position() == null
                 && findsNothing(page, query, pages)) {
             throw new IllegalArgumentException("the author '" + authors.get(0)
-                    + "' is no name that you may see, and no such change records this text as its author:"
-                    + " check the spelling, or give the id of 16 lowercase hex digits");
+                    + "' is no name that you may see, and no such change records this text as its author or"
+                    + " end user: check the spelling, or give the id of 16 lowercase hex digits");
         }
         Set<String> ids = new HashSet<>();
         for (RecordChange change : page.changes()) {

@@ -23,13 +23,14 @@ public record Entry(
     /**
      * Who wrote an entry.
      *
-     * @param id as the ledger has it: the id of a principal, or any text; empty if none was recorded
+     * @param id as the ledger has it: the id of a principal, perhaps with an end user, or any text; empty if none was recorded
      * @param name the name of that principal; null if there is none, or if the caller may not see it
      */
     public record Author(String id, @Nullable String name) {
         /** An author, with the name that the principals have for it. */
         public static Author of(String id, Replica replica) throws IOException {
-            Principal principal = id.isEmpty() ? null : replica.principals().find(id);
+            String writer = io.blockdb.base.Author.parse(id).principal();
+            Principal principal = writer.isEmpty() ? null : replica.principals().find(writer);
             return new Author(id, principal == null ? null : principal.name());
         }
     }

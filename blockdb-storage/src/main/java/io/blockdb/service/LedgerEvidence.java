@@ -1,5 +1,6 @@
 package io.blockdb.service;
 
+import io.blockdb.base.Author;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.CheckpointPendingException;
 import io.blockdb.db.Snapshot;
@@ -72,7 +73,7 @@ public record LedgerEvidence(BlockDb db, Task<Checkpoint> checkpoints, boolean c
         for (int index = 0; index < block.entryCount(); index++) {
             EntryLeaf leaf = block.leaf(index);
             boolean own = !rights.author().isEmpty()
-                    && rights.author().equals(leaf.author())
+                    && rights.author().equals(Author.parse(leaf.author()).principal())
                     && !leaf.table().isSystem();
             byte[] erasure =
                     leaf.isOf(ReceiptRights.ERASURES) ? block.value(index).value() : null;

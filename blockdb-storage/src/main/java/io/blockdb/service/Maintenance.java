@@ -20,7 +20,7 @@ public interface Maintenance {
     /**
      * Erases the value of one entry, and returns when its bytes are gone from the ledger.
      *
-     * @param author who erases it; a server records its caller instead
+     * @param author who erases it; a server takes only its end user and reference, and records its caller
      * @param patience how long to wait for the members of a cluster; null for the server's default
      */
     ErasedValue erase(

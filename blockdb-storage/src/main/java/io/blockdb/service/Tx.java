@@ -22,7 +22,7 @@ public interface Tx {
      * How a transaction begins.
      *
      * @param id null, or the id under which the ledger records its outcome, as in {@link Transactions#begin(String)}
-     * @param author the author of its entries, or an empty string
+     * @param author the author of its entries, or an empty string. A server takes only its end user and reference
      * @param readOnly whether it only reads. Then it may read any amount
      * @param consistency how current its first reads are. Its commit is checked against the newest state in any case
      */

@@ -1,11 +1,13 @@
 package io.blockdb.cli.data;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.data.ImportJournal.ResumePoint;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.database.TransactionDatabase;
 import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.EndUserOption;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.Cancellation;
 import io.blockdb.cli.output.Column;
@@ -167,6 +169,9 @@ public final class ImportCommand extends BaseCommand {
     @Mixin
     private TableOption table;
 
+    @Mixin
+    private EndUserOption endUser;
+
     /** Set when the command begins. */
     @SuppressWarnings("NullAway.Init")
     private ImportedFile input;
@@ -188,11 +193,12 @@ public final class ImportCommand extends BaseCommand {
             throw new UsageException("--batch-size must be 1 to " + CountFormat.format(WriteLimits.BATCH_OPERATIONS));
         }
         TableName name = table.toWrite();
+        Author onBehalfOf = endUser.author();
         input = new ImportedFile(options.given(), ImportedFile.Limits.OF_COMMAND_LINE);
         long begun = System.nanoTime();
         try (LineSource source = FileArgument.open(file, session());
                 OperationInput operations = input.open(source, file, name, new LifetimeClock(this::lifetimeBegin))) {
-            ImportJournal journal = journal(name);
+            ImportJournal journal = journal(name, onBehalfOf);
             if (dryRun) {
                 return dryRun(source, operations, journal);
             }
@@ -207,7 +213,7 @@ public final class ImportCommand extends BaseCommand {
     }
 
     /** The journal of this import; null if the input cannot be read twice. */
-    private @Nullable ImportJournal journal(TableName name) throws IOException {
+    private @Nullable ImportJournal journal(TableName name, Author onBehalfOf) throws IOException {
         if (file.equals("-") || !Files.isRegularFile(Path.of(file))) {
             if (restart) {
                 throw new UsageException(
@@ -220,6 +226,7 @@ public final class ImportCommand extends BaseCommand {
         try (ProgressBar bar = new ProgressBar(session(), "Reading", true)) {
             return ImportJournal.of(
                     path,
+                    onBehalfOf,
                     input.meaning(name),
                     content -> input.check(file, content),
                     bytes -> bar.show(bytes, size, Sizes.format(bytes)));
@@ -241,7 +248,7 @@ public final class ImportCommand extends BaseCommand {
             // The file of a workbook has been read whole by now, so its bytes show no progress.
             ImportProgress progress =
                     new ImportProgress(messages(), bar, input.layout().sheet() == null ? source.size() : 0);
-            ImportTarget writing = new DatabaseTarget(db, start.written);
+            ImportTarget writing = new DatabaseTarget(db, start.written, endUser.author());
             Importer importer = new Importer(
                     writing,
                     journal == null ? null : journal.after(start.from),

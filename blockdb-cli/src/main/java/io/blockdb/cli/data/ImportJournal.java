@@ -1,5 +1,6 @@
 package io.blockdb.cli.data;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.db.KeyRange;
@@ -117,7 +118,10 @@ public final class ImportJournal {
     /** What the ids of this import begin with. */
     private final String prefix;
 
-    private ImportJournal(byte[] name) {
+    private final Author onBehalfOf;
+
+    private ImportJournal(byte[] name, Author onBehalfOf) {
+        this.onBehalfOf = onBehalfOf;
         this.prefix = "import/" + HexFormat.of().formatHex(name, 0, NAME_BYTES) + "/";
     }
 
@@ -126,7 +130,8 @@ public final class ImportJournal {
      *
      * @param meaning everything but the file that decides what is written
      */
-    public static ImportJournal of(Path file, List<String> meaning, ContentCheck content, Progress progress)
+    public static ImportJournal of(
+            Path file, Author onBehalfOf, List<String> meaning, ContentCheck content, Progress progress)
             throws IOException {
         MessageDigest digest = Sha256.create();
         for (String part : meaning) {
@@ -136,7 +141,7 @@ public final class ImportJournal {
             content.read(in);
             in.transferTo(OutputStream.nullOutputStream());
         }
-        return new ImportJournal(digest.digest());
+        return new ImportJournal(digest.digest(), onBehalfOf);
     }
 
     /** The hash of the options that convert cells; empty if there are none. */
@@ -173,7 +178,7 @@ public final class ImportJournal {
     /** The oldest or the newest of this import's ids. They expire after a day, but can still be read. */
     private @Nullable Id id(Database db, String begin, boolean newest) throws IOException {
         // A key of _requests is the author, a zero byte, and the id.
-        byte[] key = (db.author() + "\0" + prefix + begin).getBytes(StandardCharsets.UTF_8);
+        byte[] key = (onBehalfOf.through(db.author()) + "\0" + prefix + begin).getBytes(StandardCharsets.UTF_8);
         List<Id> found = new ArrayList<>();
         for (Moment ledger : db.eachLedger()) {
             try (ScanCursor ids =

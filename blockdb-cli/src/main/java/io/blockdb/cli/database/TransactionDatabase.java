@@ -48,6 +48,10 @@ public final class TransactionDatabase implements Database {
     /** Writes in the transaction. The result has the height -1, because the entries do not exist yet. */
     @Override
     public Commit write(WriteBatch batch) throws IOException {
+        if (!batch.author().isEmpty()) {
+            throw new NotAllowedException(
+                    "a transaction has one end user: give --on-behalf-of to begin or to 'tx run'");
+        }
         for (Condition condition : batch.conditions()) {
             check(condition);
         }

@@ -1,5 +1,6 @@
 package io.blockdb.cli.entries;
 
+import io.blockdb.base.Author;
 import io.blockdb.cli.output.Column;
 import io.blockdb.service.Entry;
 import java.util.ArrayList;
@@ -39,6 +40,6 @@ final class AuthorColumns {
         if (author == null || author.id().isEmpty()) {
             return null;
         }
-        return author.name() == null ? author.id() : author.name() + " (" + author.id() + ")";
+        return Author.parse(author.id()).describe(author.name());
     }
 }

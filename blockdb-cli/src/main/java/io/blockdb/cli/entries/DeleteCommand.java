@@ -95,7 +95,8 @@ public final class DeleteCommand extends BaseCommand {
         }
         if (many != null) {
             byte[] begin = written.decode("--prefix", many);
-            return new PrefixDeletion(session(), table.toWrite(), begin).run(database(), yes, format);
+            return new PrefixDeletion(session(), table.toWrite(), begin, verified.onBehalfOf())
+                    .run(database(), yes, format);
         }
         if (one == null || yes) {
             throw new UsageException(

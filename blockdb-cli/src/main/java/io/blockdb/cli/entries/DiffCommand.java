@@ -81,7 +81,10 @@ public final class DiffCommand extends BaseCommand {
             description = "Only records that were added, changed, deleted, expired or erased.")
     private List<String> kinds = new ArrayList<>();
 
-    @Option(names = "--author", paramLabel = "NAME", description = "Only what this author did: a name or an id.")
+    @Option(
+            names = "--author",
+            paramLabel = "NAME",
+            description = "Only what this principal or end user did: a name, an id, or PRINCIPAL/USER.")
     private @Nullable String author;
 
     @Option(

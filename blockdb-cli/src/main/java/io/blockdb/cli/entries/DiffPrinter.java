@@ -1,5 +1,6 @@
 package io.blockdb.cli.entries;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TimeText;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Column;
@@ -146,7 +147,7 @@ final class DiffPrinter {
 
     private static String sentence(Event event, Map<String, String> names) {
         String id = event.author();
-        String author = names.containsKey(id) ? names.get(id) + " (" + id + ")" : id;
+        String author = Author.parse(id).describe(names.get(id));
         return event.kind() + " " + TimeText.of(event.timestamp()) + (id.isEmpty() ? "" : " by " + author) + ", entry "
                 + event.sequence();
     }

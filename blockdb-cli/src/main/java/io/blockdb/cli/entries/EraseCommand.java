@@ -1,9 +1,11 @@
 package io.blockdb.cli.entries;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EmbeddedDatabase;
 import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.EndUserOption;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
@@ -119,6 +121,9 @@ public final class EraseCommand extends BaseCommand {
             description = "Who erases the value; default:" + " no name.")
     private String author;
 
+    @Mixin
+    private EndUserOption endUser;
+
     @Option(
             names = "--purge-copies",
             description = "Delete the copies of the ledger in quarantine/, for good. Backups are never changed.")
@@ -203,12 +208,16 @@ public final class EraseCommand extends BaseCommand {
         return erase(given, name, key, sequence, why, format);
     }
 
+    private String author() {
+        return endUser.author().through(author).toString();
+    }
+
     private int eraseDue(OutputFormat format) throws IOException {
         if (written != null
                 || table.given()
                 || sequence != null
                 || reason != null
-                || !author.isEmpty()
+                || !author().isEmpty()
                 || purge
                 || list
                 || pending) {
@@ -238,7 +247,9 @@ public final class EraseCommand extends BaseCommand {
                                 erasure.erasedSequence(),
                                 erasure.sequence(),
                                 erasure.timestamp(),
-                                erasure.author(),
+                                format == OutputFormat.TABLE
+                                        ? Author.parse(erasure.author()).describe(null)
+                                        : erasure.author(),
                                 erasure.reason(),
                                 erasure.pending() ? "pending" : "done"));
             }
@@ -362,8 +373,8 @@ public final class EraseCommand extends BaseCommand {
     }
 
     private EraseResult erase(Database db, TableName name, byte[] key, long number, String why) throws IOException {
-        ErasedValue erased =
-                db.maintenance().erase(name, key, number, why, author, wait == null ? null : Duration.ofSeconds(wait));
+        ErasedValue erased = db.maintenance()
+                .erase(name, key, number, why, author(), wait == null ? null : Duration.ofSeconds(wait));
         if (!purge) {
             return new EraseResult(
                     erased.commit(), erased.copies(), erased.members(), erased.backupPending(), List.of());

@@ -1,5 +1,6 @@
 package io.blockdb.cli.entries;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.DatabaseProvider;
@@ -49,13 +50,15 @@ public final class PrefixDeletion {
     private final TableName table;
     private final byte[] prefix;
     private final KeyRange range;
+    private final Author onBehalfOf;
     private long deleted;
     private boolean uncommitted;
 
     /** What will be deleted: the number of keys, as of a moment. */
     private record Plan(Cut cut, long keys) {}
 
-    public PrefixDeletion(CliSession session, TableName table, byte[] prefix) {
+    public PrefixDeletion(CliSession session, TableName table, byte[] prefix, Author onBehalfOf) {
+        this.onBehalfOf = onBehalfOf;
         this.session = session;
         this.table = table;
         this.prefix = prefix;
@@ -149,7 +152,7 @@ public final class PrefixDeletion {
     private long delete(Database db, List<byte[]> keys) throws IOException {
         List<byte[]> left = keys;
         while (!left.isEmpty()) {
-            WriteBatch batch = new WriteBatch();
+            WriteBatch batch = new WriteBatch().onBehalfOf(onBehalfOf);
             left.forEach(key -> batch.delete(table, key));
             try {
                 uncommitted = db.write(batch).height() < 0;

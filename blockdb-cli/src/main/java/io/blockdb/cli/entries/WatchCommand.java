@@ -1,5 +1,6 @@
 package io.blockdb.cli.entries;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.RemoteDatabaseProvider;
@@ -113,7 +114,7 @@ public final class WatchCommand extends BaseCommand {
                 ledgers = !entry.entry().ledger().isEmpty();
                 rows = rows(format, ledgers);
             }
-            rows.add(cells(entry, ledgers));
+            rows.add(cells(entry, format, ledgers));
             out().flush();
         }
 
@@ -159,7 +160,7 @@ public final class WatchCommand extends BaseCommand {
         columns.add(Column.bytes("key", "KEY"));
         columns.add(Column.number("height", ""));
         columns.add(Column.time("expires_at", ""));
-        columns.add(Column.text("author", ""));
+        columns.add(Column.text("author", "AUTHOR"));
         if (values) {
             columns.add(Column.bytes("value", "VALUE"));
         }
@@ -176,7 +177,7 @@ public final class WatchCommand extends BaseCommand {
         }
     }
 
-    private @Nullable Object[] cells(EntryCalls.WatchedEntry entry, boolean ledgers) {
+    private @Nullable Object[] cells(EntryCalls.WatchedEntry entry, OutputFormat format, boolean ledgers) {
         Revision revision = entry.entry().revision();
         List<@Nullable Object> cells = new ArrayList<>();
         cells.add(revision.sequence());
@@ -186,7 +187,9 @@ public final class WatchCommand extends BaseCommand {
         cells.add(revision.key());
         cells.add(entry.height());
         cells.add(revision.expiresAt() == 0 ? null : revision.expiresAt());
-        cells.add(entry.author().isEmpty() ? null : entry.author());
+        String author =
+                format == OutputFormat.TABLE ? Author.parse(entry.author()).describe(null) : entry.author();
+        cells.add(author.isEmpty() ? null : author);
         if (values) {
             cells.add(revision.value());
         }

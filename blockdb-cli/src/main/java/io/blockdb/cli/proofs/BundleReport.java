@@ -3,6 +3,7 @@ package io.blockdb.cli.proofs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Author;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.client.wire.JsonTree;
@@ -22,7 +23,10 @@ final class BundleReport {
     static void text(ProvedTransaction proved, List<Endorsement> endorsements, Output out) throws IOException {
         ProvedEntry commit = proved.parts().get(0).outcome();
         out.line("  Id:        " + Text.printable(proved.id()));
-        out.line("  Author:    " + (commit.author().isEmpty() ? "not named" : Text.printable(commit.author())));
+        out.line("  Author:    "
+                + (commit.author().isEmpty()
+                        ? "not named"
+                        : Text.printable(Author.parse(commit.author()).describe(null))));
         out.line("  Time:      " + TableRows.time(commit.timestamp()) + " by the writer's clock");
         for (ProvedTransaction.Part part : proved.parts()) {
             out.line("  Ledger:    " + part.outcome().checkpoint().origin() + ", block "

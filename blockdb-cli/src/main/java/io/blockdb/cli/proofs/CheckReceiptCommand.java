@@ -1,5 +1,6 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.base.Author;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
@@ -288,7 +289,11 @@ public final class CheckReceiptCommand extends BaseCommand {
                             ? "not verified: the receipt does not contain it"
                             : "verified, " + CountFormat.format(value.length, "byte") + shown(value));
         }
-        fact("Author", proved.author().isEmpty() ? "not named" : exactly(proved.author()));
+        fact(
+                "Author",
+                proved.author().isEmpty()
+                        ? "not named"
+                        : exactly(Author.parse(proved.author()).describe(null)));
         fact("Time", TableRows.time(proved.timestamp()) + " by the writer's clock");
         fact("Expires", proved.expiresAt() == 0 ? "never" : TableRows.time(proved.expiresAt()));
         fact("Sequence", proved.sequence() + (proved.joinedToNext() ? ", written together with the next" : ""));

@@ -1,5 +1,6 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
@@ -151,9 +152,11 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Proo
     }
 
     @Override
-    public @Nullable WriteProof batch(String requestId, @Nullable LedgerId ledger) {
-        return read(() -> Optional.ofNullable(
-                        evidence().ofRequest(db.author(), requestId.getBytes(StandardCharsets.UTF_8))))
+    public @Nullable WriteProof batch(String requestId, Author onBehalfOf, @Nullable LedgerId ledger) {
+        return read(() -> Optional.ofNullable(evidence()
+                        .ofRequest(
+                                onBehalfOf.through(db.author()).toString(),
+                                requestId.getBytes(StandardCharsets.UTF_8))))
                 .orElse(null);
     }
 

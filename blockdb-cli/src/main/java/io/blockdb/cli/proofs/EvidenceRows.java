@@ -1,5 +1,6 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.base.Author;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
@@ -55,6 +56,7 @@ record EvidenceRows(Evidence evidence) {
     private static void add(Rows rows, byte[] key, ProvedEntry entry, String state, Map<String, String> names)
             throws IOException {
         String author = entry.author().isEmpty() ? null : entry.author();
+        Author parts = Author.parse(entry.author());
         rows.add(
                 key,
                 entry.sequence(),
@@ -65,7 +67,9 @@ record EvidenceRows(Evidence evidence) {
                 entry.expiresAt() == 0 ? null : entry.expiresAt(),
                 author,
                 names.get(entry.author()),
-                names.getOrDefault(entry.author(), author),
+                parts.hasEndUser()
+                        ? parts.describe(names.get(entry.author()))
+                        : names.getOrDefault(entry.author(), author),
                 entry.value());
     }
 

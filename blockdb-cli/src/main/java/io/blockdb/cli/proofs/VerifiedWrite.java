@@ -1,8 +1,10 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.frame.EndUserOption;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.cli.remote.RemoteStore;
 import io.blockdb.client.OutcomeUnknownException;
@@ -22,6 +24,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of a command that writes a batch or begins a transaction, and with {@code --verified} proves it. */
@@ -37,6 +40,14 @@ public final class VerifiedWrite {
             description = "With --verified: the keys that may sign; default: the keys of the last check.")
     private List<String> verifierKeys = new ArrayList<>();
 
+    @Mixin
+    private EndUserOption endUser;
+
+    /** The end user and the reference of the write. */
+    public Author onBehalfOf() {
+        return endUser.author();
+    }
+
     /** Whether the write is verified. */
     public boolean asked() {
         if (!verified && !verifierKeys.isEmpty()) {
@@ -47,6 +58,7 @@ public final class VerifiedWrite {
 
     /** Writes a batch. If it is verified, the commit comes from the evidence, and the verdict is printed. */
     public Commit write(CliSession session, Database db, WriteBatch batch) throws IOException {
+        batch.onBehalfOf(onBehalfOf());
         if (!asked()) {
             return db.write(batch);
         }
@@ -80,7 +92,7 @@ public final class VerifiedWrite {
             return new VerifiedTx(Task.await(db.writable().begin(options(id))), id, session, checked, check);
         }
         String nonce = WriteCheck.newNonce();
-        TxCalls calls = server.execute(TxCalls.begin(nonce));
+        TxCalls calls = server.execute(TxCalls.begin(false, nonce, onBehalfOf()));
         try {
             WriteCheck.requireFresh(calls.id(), nonce);
         } catch (RuntimeException e) {
@@ -89,8 +101,8 @@ public final class VerifiedWrite {
         return new VerifiedTx(server.transaction(calls), calls.id(), session, checked, check);
     }
 
-    private static Tx.Options options(@Nullable String id) {
-        return new Tx.Options(id, "", false, Consistency.LINEARIZABLE);
+    private Tx.Options options(@Nullable String id) {
+        return new Tx.Options(id, onBehalfOf().toString(), false, Consistency.LINEARIZABLE);
     }
 
     private CheckedDatabase checked(CliSession session, Database db) throws IOException {
@@ -101,9 +113,9 @@ public final class VerifiedWrite {
         }
     }
 
-    private static WriteCheck check(CliSession session, CheckedDatabase checked) throws IOException {
+    private WriteCheck check(CliSession session, CheckedDatabase checked) throws IOException {
         try {
-            return new WriteCheck(checked.trusted());
+            return new WriteCheck(checked.trusted(), onBehalfOf());
         } catch (RuntimeException e) {
             throw CheckedDatabase.failure(session, e);
         }

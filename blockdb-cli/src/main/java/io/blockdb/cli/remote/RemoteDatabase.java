@@ -168,7 +168,7 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     public ErasedValue erase(
             TableName table, byte[] key, long sequence, String reason, String named, @Nullable Duration patience)
             throws IOException {
-        return execute(AdminCalls.erase(table, key, sequence, reason, patience)
+        return execute(AdminCalls.erase(table, key, sequence, reason, RemoteStore.onBehalfOf(named), patience)
                 .map(done -> new ErasedValue(
                         AdminCalls.commit(done),
                         new ErasureCopies(paths(done, "quarantined_copies"), paths(done, "backups")),

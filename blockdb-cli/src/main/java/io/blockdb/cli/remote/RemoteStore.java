@@ -1,5 +1,6 @@
 package io.blockdb.cli.remote;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.AdminCalls;
@@ -77,9 +78,18 @@ public final class RemoteStore implements Store {
             List<Write> writes = writes(batch);
             byte[] id = batch.requestId();
             String key = id == null ? null : new String(id, StandardCharsets.US_ASCII);
-            return refusing(writer.send(newOperation(), IdempotentWriter.call(writes, false), writes, key))
+            return refusing(writer.send(
+                            newOperation(),
+                            IdempotentWriter.call(writes, onBehalfOf(batch.author()), false),
+                            writes,
+                            key))
                     .thenApplyAsync(written -> written, answers);
         });
+    }
+
+    /** What a server takes of an author. */
+    static Author onBehalfOf(String author) {
+        return Author.parse(author).through("");
     }
 
     /** The operations of a batch with their conditions, as they are sent. */
@@ -123,7 +133,9 @@ public final class RemoteStore implements Store {
 
     @Override
     public CompletableFuture<Tx> begin(Tx.Options options) {
-        return refusing(newOperation().send(TxCalls.begin(options.readOnly()).map(calls -> new RemoteTx(this, calls))));
+        return refusing(newOperation()
+                .send(TxCalls.begin(options.readOnly(), null, onBehalfOf(options.author()))
+                        .map(calls -> new RemoteTx(this, calls))));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.blockdb.cli.contract;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.ClientCredentials;
 import io.blockdb.cli.remote.RemoteDatabase;
@@ -80,7 +81,7 @@ class RemoteStoreTest extends StoreContract {
         TableName table = TableName.of("erased");
         store.define(new Operation.CreateTable(table, TablePolicy.VERSIONED, true), "");
         long sequence = write(new WriteBatch().put(table, KEY, KEY)).commit().sequence();
-        long erasure = store.execute(AdminCalls.erase(table, KEY, sequence, "asked", null))
+        long erasure = store.execute(AdminCalls.erase(table, KEY, sequence, "asked", Author.NONE, null))
                 .number("sequence_number");
 
         Revision found = Task.await(store.read(ReadPoint.NOW))

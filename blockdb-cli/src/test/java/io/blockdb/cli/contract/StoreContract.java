@@ -115,6 +115,31 @@ public abstract class StoreContract {
         return read(ReadPoint.NOW.only(table, bytes(key))).get(table, bytes(key), EntryDetail.AUTHOR);
     }
 
+    @Test
+    void everyEntryOfABatchOrATransactionNamesItsEndUser() throws IOException {
+        TableName table = table(TablePolicy.VERSIONED);
+        WriteBatch batch = new WriteBatch().onBehalfOf("ann", "INV/17#2");
+        Tx transaction = Task.await(store().begin(new Tx.Options(null, "/bob", false, Consistency.LINEARIZABLE)));
+        for (int i = 0; i < KEYS; i++) {
+            batch.put(table, bytes(key(i)), bytes("v"));
+            transaction.put(table, bytes(key(KEYS + i)), bytes("v"), 0);
+        }
+        assertFalse(Task.await(store().write(batch, Runnable::run)).commit().existing());
+        Task.await(transaction.commit(List.of(), Runnable::run));
+
+        String id = author().name() == null ? "" : author().id();
+        for (int i = 0; i < 2 * KEYS; i++) {
+            assertEquals(
+                    new Entry.Author(id + (i < KEYS ? "/ann#INV/17#2" : "/bob"), author().name()),
+                    get(table, key(i)).author());
+        }
+        for (String wanted : List.of("ann", "/bob", id + "/ann#INV/17#2")) {
+            DiffResult found =
+                    read(ReadPoint.NOW).diff(null, DiffQuery.of(table).by(wanted));
+            assertEquals(KEYS, found.page().changes().size(), wanted);
+        }
+    }
+
     private static @Nullable String text(@Nullable Entry entry) {
         return entry == null || entry.revision().value() == null
                 ? null

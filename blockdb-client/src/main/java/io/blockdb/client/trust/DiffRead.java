@@ -1,5 +1,6 @@
 package io.blockdb.client.trust;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.KeyText;
 import io.blockdb.base.LedgerId;
 import io.blockdb.client.Answer;
@@ -150,8 +151,11 @@ public final class DiffRead {
     }
 
     /** No receipt has a name, so the list would be empty. */
-    private void refuseName(String id, String name) {
-        if (query.authors().contains(name) && !name.equals(id)) {
+    private void refuseName(String author, String name) {
+        Author parts = Author.parse(author);
+        String id = parts.principal();
+        if (query.authors().stream()
+                .anyMatch(wanted -> (wanted + "/").startsWith(name + "/") && !parts.matches(wanted))) {
             throw new IllegalArgumentException(
                     "the name of an author is not proved: give the id. The server says that '" + name + "' has the id "
                             + id);

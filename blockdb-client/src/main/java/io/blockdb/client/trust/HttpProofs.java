@@ -1,5 +1,6 @@
 package io.blockdb.client.trust;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.AsOf;
@@ -116,18 +117,19 @@ public record HttpProofs(Sender sender, boolean cosigns) implements ProofSource 
 
     @Override
     public boolean provesWrites() {
-        return sender.call(of(null).written(null, null, null).orEmptyIf(ApiProblem::isUnknownRoute))
+        return sender.call(of(null).written(null, Author.NONE, null, null).orEmptyIf(ApiProblem::isUnknownRoute))
                 .isPresent();
     }
 
     @Override
-    public @Nullable WriteProof batch(String requestId, @Nullable LedgerId ledger) {
-        return sender.call(of(null).written(requestId, ledger, null)).orElse(null);
+    public @Nullable WriteProof batch(String requestId, Author onBehalfOf, @Nullable LedgerId ledger) {
+        return sender.call(of(null).written(requestId, onBehalfOf, ledger, null))
+                .orElse(null);
     }
 
     @Override
     public @Nullable WriteProof transaction(String id) {
-        return sender.call(of(null).written(null, null, id)).orElse(null);
+        return sender.call(of(null).written(null, Author.NONE, null, id)).orElse(null);
     }
 
     @Override

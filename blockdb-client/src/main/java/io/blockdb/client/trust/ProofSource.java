@@ -1,5 +1,6 @@
 package io.blockdb.client.trust;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.AsOf;
@@ -81,7 +82,7 @@ public interface ProofSource {
 
     /** The evidence of the caller's batch with a request id; null if there is no such batch. */
     @Nullable
-    WriteProof batch(String requestId, @Nullable LedgerId ledger);
+    WriteProof batch(String requestId, Author onBehalfOf, @Nullable LedgerId ledger);
 
     /** The evidence of the caller's transaction; null if it has written nothing. */
     @Nullable

@@ -1,5 +1,6 @@
 package io.blockdb.client.trust;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.KeyText;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
@@ -47,6 +48,7 @@ public final class WriteCheck {
 
     private final TrustedDatabase trusted;
     private final Findings findings;
+    private final Author onBehalfOf;
     private final long began = System.nanoTime();
     private final List<SentWrites.Write> sent = new ArrayList<>();
     private final Map<Key, ProvedCommit.Place> places = new HashMap<>();
@@ -54,7 +56,8 @@ public final class WriteCheck {
     private @Nullable String spanning;
 
     /** @throws UnprovedException if the database is another one, or cannot prove writes */
-    public WriteCheck(TrustedDatabase trusted) {
+    public WriteCheck(TrustedDatabase trusted, Author onBehalfOf) {
+        this.onBehalfOf = onBehalfOf;
         this.trusted = trusted;
         this.findings = new Findings(trusted);
         trusted.requireProvedWrites();
@@ -107,7 +110,7 @@ public final class WriteCheck {
     public ProvedCommit batch(String requestId, @Nullable LedgerId ledger, boolean existing) {
         boolean undeclared;
         try {
-            boolean proved = check(requestId, false, from -> from.batch(requestId, ledger));
+            boolean proved = check(requestId, false, from -> from.batch(requestId, onBehalfOf, ledger));
             if (!proved && !existing) {
                 throw UnprovedException.of("the server has no evidence of it", "", null);
             }
@@ -149,7 +152,8 @@ public final class WriteCheck {
 
     /** Returns false if the source has no evidence. */
     private boolean check(String id, boolean transaction, Function<ProofSource, @Nullable WriteProof> fetch) {
-        SentWrites question = new SentWrites(id, transaction, sent, Duration.ofNanos(System.nanoTime() - began));
+        SentWrites question =
+                new SentWrites(id, transaction, sent, Duration.ofNanos(System.nanoTime() - began), onBehalfOf);
         return trusted.cosignedIfNeeded(from -> {
             WriteProof proof = fetch.apply(from);
             if (proof != null) {

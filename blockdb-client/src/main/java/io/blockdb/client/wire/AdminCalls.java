@@ -1,6 +1,7 @@
 package io.blockdb.client.wire;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BackupReport;
@@ -154,13 +155,14 @@ public final class AdminCalls {
      * @param wait how long to wait for the members of a cluster; null for the server's default
      */
     public static ApiCall<ResponseFields> erase(
-            TableName table, byte[] key, long sequence, String reason, @Nullable Duration wait) {
+            TableName table, byte[] key, long sequence, String reason, Author onBehalfOf, @Nullable Duration wait) {
         return done(ApiRequest.post("/api/v1/erase", ApiRequest.Idempotency.SAFE_WRITE, json -> {
                     json.writeStringField("table", table.toString());
                     json.writeStringField("key", ApiRequest.base64(key));
                     json.writeStringField("encoding", "base64");
                     json.writeNumberField("sequence_number", sequence);
                     json.writeStringField("reason", reason);
+                    ApiRequest.write(json, onBehalfOf);
                     if (wait != null) {
                         json.writeNumberField("wait_ms", wait.toMillis());
                     }

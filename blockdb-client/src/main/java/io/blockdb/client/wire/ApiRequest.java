@@ -1,7 +1,10 @@
 package io.blockdb.client.wire;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.service.ReadPoint;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
@@ -79,6 +82,29 @@ public final class ApiRequest {
                     .append(escaped(text));
         }
         return this;
+    }
+
+    /** Adds the end user and the reference to the query. */
+    ApiRequest with(Author onBehalfOf) {
+        fields(onBehalfOf).forEach(this::with);
+        return this;
+    }
+
+    /** Adds the end user and the reference to a body. An older server refuses these fields. */
+    static void write(JsonGenerator json, Author onBehalfOf) throws IOException {
+        for (Map.Entry<String, String> field : fields(onBehalfOf).entrySet()) {
+            json.writeStringField(field.getKey(), field.getValue());
+        }
+    }
+
+    private static Map<String, String> fields(Author author) {
+        if (!author.principal().isEmpty()) {
+            throw new IllegalArgumentException("a server records its caller as the principal, and not '"
+                    + author.principal() + "': name only the end user, with Author.onBehalfOf");
+        }
+        return author.reference().isEmpty()
+                ? author.hasEndUser() ? Map.of("on_behalf_of", author.endUser()) : Map.of()
+                : Map.of("on_behalf_of", author.endUser(), "reference", author.reference());
     }
 
     ApiRequest accepting(String type) {

@@ -1,6 +1,7 @@
 package io.blockdb.client.wire;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.TablePolicy;
@@ -46,18 +47,23 @@ public final class IdempotentWriter {
      *
      * @param asBatch whether even a single write goes as a batch, whose refusal names the operation
      */
-    public static ApiCall<WriteResult> call(List<Write> writes, boolean asBatch) {
+    public static ApiCall<WriteResult> call(List<Write> writes, Author onBehalfOf, boolean asBatch) {
         Write first = writes.get(0);
         ApiRequest request;
         if (asBatch || writes.size() > 1 || first.expected() != null) {
-            request = ApiRequest.post("/api/v1/batch", ApiRequest.Idempotency.SAFE_WRITE, json -> batch(json, writes));
+            request = ApiRequest.post("/api/v1/batch", ApiRequest.Idempotency.SAFE_WRITE, json -> {
+                batch(json, writes);
+                ApiRequest.write(json, onBehalfOf);
+            });
         } else if (first.value() == null) {
             request = ApiRequest.delete("/api/v1/keys", ApiRequest.Idempotency.SAFE_WRITE)
-                    .key(first.table(), first.key());
+                    .key(first.table(), first.key())
+                    .with(onBehalfOf);
         } else {
             request = ApiRequest.post("/api/v1/put", ApiRequest.Idempotency.SAFE_WRITE, json -> {
                 json.writeStringField("encoding", "base64");
                 first.to(json);
+                ApiRequest.write(json, onBehalfOf);
             });
         }
         return request.reading(done -> written(done, writes.size()));

@@ -1,5 +1,6 @@
 package io.blockdb.client.wire;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRotation;
@@ -104,10 +105,11 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
 
     /** The evidence of the caller's batch or transaction. Without an id it only shows that the server has the route. */
     public ApiCall<Optional<WriteProof>> written(
-            @Nullable String requestId, @Nullable LedgerId home, @Nullable String transaction) {
+            @Nullable String requestId, Author onBehalfOf, @Nullable LedgerId home, @Nullable String transaction) {
         ApiRequest request = ApiRequest.post("/api/v1/ledger/written", ApiRequest.Idempotency.READ, json -> {
             if (requestId != null) {
                 json.writeStringField("request_id", requestId);
+                ApiRequest.write(json, onBehalfOf);
             }
             if (home != null) {
                 json.writeStringField("ledger", home.toString());

@@ -1,6 +1,7 @@
 package io.blockdb.client.wire;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.proof.MalformedException;
@@ -22,19 +23,21 @@ import org.jspecify.annotations.Nullable;
 public record TxCalls(String id) {
     private static final String PATH = "/api/v1/tx";
 
-    /** Begins a transaction. One whose answer is lost has written nothing, and the server aborts it. */
-    public static ApiCall<TxCalls> begin(boolean readOnly) {
+    /**
+     * Begins a transaction. One whose answer is lost has written nothing, and the server aborts it.
+     *
+     * @param nonce what its id ends with, or null
+     */
+    public static ApiCall<TxCalls> begin(boolean readOnly, @Nullable String nonce, Author onBehalfOf) {
         return ApiRequest.post(PATH, ApiRequest.Idempotency.READ, json -> {
                     if (readOnly) {
                         json.writeBooleanField("read_only", true);
                     }
+                    if (nonce != null) {
+                        json.writeStringField("nonce", nonce);
+                    }
+                    ApiRequest.write(json, onBehalfOf);
                 })
-                .reading(begun -> new TxCalls(begun.text("tx_id")));
-    }
-
-    /** Begins a transaction whose id ends with a text of the caller. */
-    public static ApiCall<TxCalls> begin(String nonce) {
-        return ApiRequest.post(PATH, ApiRequest.Idempotency.READ, json -> json.writeStringField("nonce", nonce))
                 .reading(begun -> new TxCalls(begun.text("tx_id")));
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.proof.evidence;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import java.time.Duration;
 import java.util.List;
@@ -12,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param transaction whether it is a transaction
  * @param writes in the order in which they were sent. A transaction may write a key more than once
  * @param elapsed the time since the first of them was sent
+ * @param onBehalfOf the end user and the reference that were sent
  */
-public record SentWrites(String id, boolean transaction, List<Write> writes, Duration elapsed) {
+public record SentWrites(String id, boolean transaction, List<Write> writes, Duration elapsed, Author onBehalfOf) {
 
     /**
      * A put or a delete. The arrays are not copied and must not be changed.
@@ -34,5 +36,10 @@ public record SentWrites(String id, boolean transaction, List<Write> writes, Dur
     /** Copies the list. */
     public SentWrites {
         writes = List.copyOf(writes);
+    }
+
+    /** Writes that name no end user. */
+    public SentWrites(String id, boolean transaction, List<Write> writes, Duration elapsed) {
+        this(id, transaction, writes, elapsed, Author.NONE);
     }
 }

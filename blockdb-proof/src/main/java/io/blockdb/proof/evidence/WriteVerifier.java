@@ -3,6 +3,7 @@ package io.blockdb.proof.evidence;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.KeyText;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.Bundle;
@@ -127,6 +128,9 @@ final class WriteVerifier {
                 }
                 checkValue(key, write.value(), leaf, salts.get(places.size()));
                 checkExpiry(key, write, leaf.expiresAt(), committed);
+                require(
+                        Author.parse(leaf.author()).through("").equals(sent.onBehalfOf()),
+                        key + " has another end user or reference than the one that was sent");
                 places.put(
                         key,
                         new Place(

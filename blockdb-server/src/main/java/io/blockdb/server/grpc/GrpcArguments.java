@@ -1,6 +1,7 @@
 package io.blockdb.server.grpc;
 
 import com.google.protobuf.ByteString;
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.WriteBatch;
@@ -18,6 +19,7 @@ import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
 import io.blockdb.service.StoreException;
 import io.blockdb.v1.BatchRequest;
+import io.blockdb.v1.OnBehalfOf;
 import io.blockdb.v1.Operation;
 import io.blockdb.v1.ReadOptions;
 import java.io.IOException;
@@ -190,6 +192,12 @@ record GrpcArguments(ServerConfig config) {
         return put.hasExpiresAt() ? number("expires_at", put.getExpiresAt(), 1, EntryLeaf.NUMBER_MAX) : 0;
     }
 
+    /** @param given whether the request has the message. One without a user is a mistake */
+    static Author onBehalfOf(boolean given, OnBehalfOf named) {
+        String reference = named.getReference();
+        return given ? Author.onBehalfOf(named.getUser(), reference.isEmpty() ? null : reference) : Author.NONE;
+    }
+
     WriteBatch batch(Store store, BatchRequest request) throws IOException {
         int count = request.getOperationsCount();
         if (count == 0 || Math.max(count, request.getConditionsCount()) > config.get(LimitSettings.BATCH_OPERATIONS)) {
@@ -198,7 +206,7 @@ record GrpcArguments(ServerConfig config) {
                     "a batch has 1 to " + config.get(LimitSettings.BATCH_OPERATIONS)
                             + " operations, and at most as many conditions");
         }
-        WriteBatch batch = new WriteBatch();
+        WriteBatch batch = new WriteBatch().onBehalfOf(onBehalfOf(request.hasOnBehalfOf(), request.getOnBehalfOf()));
         long bytes = 0;
         TableName table = TableName.DEFAULT;
         for (int i = 0; i < count; i++) {

@@ -147,7 +147,12 @@ record TransactionMethods(GrpcArguments asked, ServerConfig config, String nodeI
                     ? secondsMax
                     : GrpcArguments.number("timeout_seconds", begin.getTimeoutSeconds(), 1, secondsMax);
             return transactions
-                    .begin(call.guard(), Duration.ofSeconds(seconds), begin.getReadOnly(), "")
+                    .begin(
+                            call.guard(),
+                            Duration.ofSeconds(seconds),
+                            begin.getReadOnly(),
+                            "",
+                            GrpcArguments.onBehalfOf(begin.hasOnBehalfOf(), begin.getOnBehalfOf()))
                     .thenApply(begun -> {
                         id = begun;
                         return TransactResponse.newBuilder().setTransactionId(begun);

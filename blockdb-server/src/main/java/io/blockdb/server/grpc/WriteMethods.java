@@ -48,6 +48,9 @@ record WriteMethods(GrpcArguments asked) {
         }
         BatchRequest.Builder batch =
                 BatchRequest.newBuilder().addOperations(put).setRequestId(request.getRequestId());
+        if (request.hasOnBehalfOf()) {
+            batch.setOnBehalfOf(request.getOnBehalfOf());
+        }
         if (request.hasIfSequence()) {
             batch.addConditions(on(put).setIfSequence(request.getIfSequence()));
         } else if (request.getIfAbsent()) {
@@ -64,6 +67,9 @@ record WriteMethods(GrpcArguments asked) {
                 .setDelete(true);
         BatchRequest.Builder batch =
                 BatchRequest.newBuilder().addOperations(delete).setRequestId(request.getRequestId());
+        if (request.hasOnBehalfOf()) {
+            batch.setOnBehalfOf(request.getOnBehalfOf());
+        }
         if (request.hasIfSequence()) {
             batch.addConditions(on(delete).setIfSequence(request.getIfSequence()));
         }

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.server.http.json.HttpProblem;
@@ -93,5 +94,10 @@ public final class HttpArguments {
             return true;
         }
         throw HttpProblem.invalid(name + " must be true or false, is '" + InputSanitizer.text(text) + "'");
+    }
+
+    /** The end user and the reference that the query names. */
+    public static Author onBehalfOf(Context ctx) {
+        return NameValidator.onBehalfOf(ctx.queryParam("on_behalf_of"), ctx.queryParam("reference"));
     }
 }

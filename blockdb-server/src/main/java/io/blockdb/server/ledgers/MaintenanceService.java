@@ -1,5 +1,6 @@
 package io.blockdb.server.ledgers;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
@@ -85,8 +86,8 @@ public final class MaintenanceService {
             Duration longest = Objects.requireNonNullElse(patience, ERASE_PATIENCE);
             Node ledger = node.ledger(target.shard());
             BlockDb db = ledger.database();
-            Commit commit =
-                    ledger.erase(table, key, sequence, reason, target.guard().confirmAdmin());
+            Author by = Author.parse(author).through(target.guard().confirmAdmin());
+            Commit commit = ledger.erase(table, key, sequence, reason, by.toString());
             // Copies of the value may have been erased after it.
             long last = Math.max(
                     commit.sequence() + commit.entries() - 1, db.engine().newestErasure());

@@ -1,5 +1,6 @@
 package io.blockdb.server.ledgers;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRange;
@@ -266,9 +267,10 @@ public final class ProofService {
     }
 
     /** The evidence of the batch that the caller has written with a request id, or null if there is none. */
-    public @Nullable WriteProof ofRequest(LedgerTarget home, byte[] requestId, boolean cosigned) throws IOException {
-        String author =
-                Task.await(home.guard().current(Consistency.LINEARIZABLE, 0)).id();
+    public @Nullable WriteProof ofRequest(LedgerTarget home, Author onBehalfOf, byte[] requestId, boolean cosigned)
+            throws IOException {
+        Caller caller = Task.await(home.guard().current(Consistency.LINEARIZABLE, 0));
+        String author = onBehalfOf.through(caller.id()).toString();
         WriteProof batch = ask(home.shard(), prover -> prover.ofRequest(author, requestId, cosigned))
                 .orElse(null);
         if (batch == null) {
@@ -296,8 +298,9 @@ public final class ProofService {
             parts.addAll(part.parts());
             salts.addAll(part.salts());
         }
-        String caller = Task.await(guard.current(Consistency.LINEARIZABLE, 0)).id();
-        return !parts.isEmpty() && leaf(parts.get(0).outcome().entry()).author().equals(caller)
+        Caller caller = Task.await(guard.current(Consistency.LINEARIZABLE, 0));
+        return !parts.isEmpty()
+                        && caller.wrote(leaf(parts.get(0).outcome().entry()).author())
                 ? new WriteProof(parts, null, salts)
                 : null;
     }
@@ -353,7 +356,7 @@ public final class ProofService {
         EntryLeaf leaf = leaf(entry);
         return caller.mayAudit()
                 || caller.mayRead(leaf.table())
-                || (!caller.id().isEmpty() && caller.id().equals(leaf.author()));
+                || (!caller.id().isEmpty() && caller.wrote(leaf.author()));
     }
 
     private static EntryLeaf leaf(byte[] entry) {

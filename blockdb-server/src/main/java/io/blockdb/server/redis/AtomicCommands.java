@@ -1,5 +1,6 @@
 package io.blockdb.server.redis;
 
+import io.blockdb.base.Author;
 import io.blockdb.db.Revision;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * @param watched for each key that must not have changed, the sequence of its revision, or -1 if it was absent
  * @param places null for a single command. Otherwise the reply is an array, and this receives where each element begins.
  *     The elements of commands that are not about keys are left out
+ * @param onBehalfOf the end user and the reference of what they write
  */
-record AtomicCommands(List<RedisCall> calls, Map<RedisKey, Long> watched, int @Nullable [] places) {
+record AtomicCommands(List<RedisCall> calls, Map<RedisKey, Long> watched, int @Nullable [] places, Author onBehalfOf) {
     /** The most keys that a batch of the ledger writes. */
     static final int KEYS_MAX = 10_000;
 
@@ -26,7 +28,7 @@ record AtomicCommands(List<RedisCall> calls, Map<RedisKey, Long> watched, int @N
 
     /** A single command. */
     static AtomicCommands of(RedisCall call) {
-        return new AtomicCommands(List.of(call), Map.of(), null);
+        return new AtomicCommands(List.of(call), Map.of(), null, Author.NONE);
     }
 
     boolean writes() {

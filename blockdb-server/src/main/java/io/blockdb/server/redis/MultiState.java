@@ -1,5 +1,6 @@
 package io.blockdb.server.redis;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Revision;
 import io.blockdb.server.config.LimitSettings;
@@ -34,6 +35,7 @@ final class MultiState {
     /** The table of the next command. */
     private TableName table = RedisTables.of(0);
 
+    private Author onBehalfOf = Author.NONE;
     private long bytes;
     private boolean broken;
 
@@ -45,6 +47,11 @@ final class MultiState {
 
     boolean isOpen() {
         return queue != null;
+    }
+
+    /** Whether the transaction that is queued or being run names an end user. */
+    boolean hasEndUser() {
+        return onBehalfOf.hasEndUser();
     }
 
     TableName table() {
@@ -89,7 +96,21 @@ final class MultiState {
         if (call.is("select")) {
             table = RedisTables.named(call.request(), 1, table);
         }
+        if (call.is("blockdb.actor")) {
+            name(call.request());
+        }
         calls.add(call);
+    }
+
+    /** A bad name fails while it is queued, so that the transaction does not write without it. */
+    private void name(RedisRequest request) {
+        if (request.size() > 3) {
+            throw RedisCommand.wrongNumber(request.name());
+        }
+        if (onBehalfOf.hasEndUser()) {
+            throw new CommandException("ERR a transaction has one end user, and this one has named it already");
+        }
+        onBehalfOf = Author.onBehalfOf(request.text(1), request.size() == 3 ? request.text(2) : null);
     }
 
     /** Lets the next {@code EXEC} do nothing if one of the keys of a request has another revision then. */
@@ -123,12 +144,13 @@ final class MultiState {
         if (broken) {
             throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
         }
-        return new AtomicCommands(calls, watched, new int[calls.size()]);
+        return new AtomicCommands(calls, watched, new int[calls.size()], onBehalfOf);
     }
 
     /** Forgets the commands and the watched keys. */
     void discard() {
         queue = null;
+        onBehalfOf = Author.NONE;
         queueMemory.close();
         unwatch();
     }

@@ -186,7 +186,8 @@ final class RedisCommandRunner {
             AtomicCommands work, Keyspace.CommandContext first, Executor threads, int number) {
         int begin = reply.size();
         Iterator<RedisKey> written = work.written().iterator();
-        CompletableFuture<Tx> begun = client.store().begin(new Tx.Options(null, "", false, consistency()));
+        CompletableFuture<Tx> begun =
+                client.store().begin(new Tx.Options(null, work.onBehalfOf().toString(), false, consistency()));
         return then(begun, threads, () -> {
             current = true;
             Tx transaction = begun.join();

@@ -41,6 +41,8 @@ final class SessionCommands {
                             reply.ok();
                         },
                         "Begins a transaction."),
+                RedisCommand.control(
+                        "blockdb.actor", -2, SessionCommands::actor, "Names the end user of a transaction."),
                 RedisCommand.control("exec", 1, (session, request, reply) -> {}, "Commits a transaction."),
                 RedisCommand.control(
                         "discard",
@@ -140,6 +142,14 @@ final class SessionCommands {
         reply.bulk("mode").bulk("standalone");
         reply.bulk("role").bulk("master");
         reply.bulk("modules").array(0);
+    }
+
+    /** {@link MultiState} has taken the name. Outside a transaction, a pooled connection would keep it for the next user. */
+    private static void actor(RedisSession session, RedisRequest request, RedisReply reply) {
+        if (!session.multi().hasEndUser()) {
+            throw new CommandException("ERR BLOCKDB.ACTOR without MULTI");
+        }
+        reply.ok();
     }
 
     /** Outside a transaction, {@link RedisSession} lets it read the keys. */

@@ -3,6 +3,7 @@ package io.blockdb.server.security;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Principals;
 import io.blockdb.service.ReceiptRights;
@@ -65,6 +66,11 @@ public final class Caller {
     public String id() {
         Principal known = principal;
         return known == null ? "" : known.id();
+    }
+
+    /** Whether an author of the ledger is this caller, for itself or for any end user. */
+    public boolean wrote(String author) {
+        return Author.parse(author).principal().equals(id());
     }
 
     /** Whether the caller may read the values of a table. Nobody may read tables with credentials. */

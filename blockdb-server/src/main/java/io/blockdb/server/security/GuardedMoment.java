@@ -30,7 +30,7 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
     private static final TableName HOLDS = TableName.of("_holds");
 
     private static boolean mayName(Caller caller, String author) {
-        return caller.mayAudit() || caller.id().equals(author);
+        return caller.mayAudit() || caller.wrote(author);
     }
 
     /** An entry without the name of its author, unless the caller may see it. */

@@ -1,5 +1,6 @@
 package io.blockdb.server.security;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
@@ -36,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * A store as one caller may use it. It is the only way from a face to entries.
  *
  * <p>A read is checked after its moment is fixed. A write carries the entries that give the caller its rights as
- * conditions, so the ledger refuses it if it comes after a revocation. The caller is the author of all that it writes.
+ * conditions, so the ledger refuses it if it comes after a revocation. The caller is the author of all that it writes. It
+ * may name an end user beside itself, who gives it no right.
  *
  * <p>Threading: any thread.
  */
@@ -46,10 +48,26 @@ public final class GuardedStore implements HostedStore {
 
     private final HostedStore store;
     private final AccessGuard guard;
+    private final Author onBehalfOf;
 
     GuardedStore(HostedStore store, AccessGuard guard) {
+        this(store, guard, Author.NONE);
+    }
+
+    private GuardedStore(HostedStore store, AccessGuard guard, Author onBehalfOf) {
         this.store = store;
         this.guard = guard;
+        this.onBehalfOf = onBehalfOf;
+    }
+
+    /** The same store for a request that names an end user for all its batches. */
+    public GuardedStore onBehalfOf(Author endUser) {
+        return new GuardedStore(store, guard, endUser);
+    }
+
+    private WriteBatch by(Caller caller, WriteBatch batch) {
+        batch.author(caller.id());
+        return onBehalfOf.hasEndUser() ? batch.onBehalfOf(onBehalfOf) : batch;
     }
 
     /**
@@ -80,12 +98,11 @@ public final class GuardedStore implements HostedStore {
                     AccessGuard.Rights rights = guard.rights();
                     boolean reads = check(rights.caller(), batch);
                     if (rights.basis().isEmpty()) {
-                        return store.write(batch.author(rights.caller().id()), answers);
+                        return store.write(by(rights.caller(), batch), answers);
                     }
                     List<Condition> conditions = new ArrayList<>(rights.basis());
                     conditions.addAll(batch.conditions());
-                    WriteBatch own = batch.withConditions(conditions)
-                            .author(rights.caller().id());
+                    WriteBatch own = by(rights.caller(), batch.withConditions(conditions));
                     CompletableFuture<WriteResult> written = store.write(own, answers)
                             .exceptionallyCompose(failure -> isOnRights(failure) && attempt < ATTEMPTS_MAX
                                     ? write(batch, answers, attempt + 1)
@@ -186,7 +203,8 @@ public final class GuardedStore implements HostedStore {
                 stored.add(ValueComparison.NOTHING);
             } else if (entry.revision().state() == Revision.State.ERASED) {
                 stored.add(ValueComparison.ERASED);
-            } else if (reads || Objects.requireNonNull(entry.author()).id().equals(caller.id())) {
+            } else if (reads
+                    || caller.wrote(Objects.requireNonNull(entry.author()).id())) {
                 stored.add(
                         Arrays.equals(entry.revision().value(), put.value())
                                 ? ValueComparison.SAME
@@ -234,7 +252,8 @@ public final class GuardedStore implements HostedStore {
                 : guard.confirm(options.consistency(), 0);
         return known.thenCompose(caller -> {
             boolean readOnly = options.readOnly() || !caller.mayWriteAny();
-            return store.begin(new Tx.Options(options.id(), caller.id(), readOnly, options.consistency()))
+            String author = Author.parse(options.author()).through(caller.id()).toString();
+            return store.begin(new Tx.Options(options.id(), author, readOnly, options.consistency()))
                     .thenApply(begun -> new GuardedTx(begun, readOnly, store.waitsForMembers(), guard));
         });
     }
@@ -319,7 +338,7 @@ public final class GuardedStore implements HostedStore {
 
     @Override
     public boolean knowsRequest(WriteBatch batch) throws IOException {
-        return store.knowsRequest(batch.author(guard.caller().id()));
+        return store.knowsRequest(by(guard.caller(), batch));
     }
 
     @Override

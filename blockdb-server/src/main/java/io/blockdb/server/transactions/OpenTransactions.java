@@ -1,5 +1,6 @@
 package io.blockdb.server.transactions;
 
+import io.blockdb.base.Author;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
@@ -135,14 +136,21 @@ public final class OpenTransactions implements AutoCloseable {
      *
      * @param nonce the hex digits that the id ends with, or none. They let a client tell its commit from an earlier one
      */
-    public CompletableFuture<String> begin(AccessGuard guard, Duration timeout, boolean readOnly, String nonce) {
+    public CompletableFuture<String> begin(
+            AccessGuard guard, Duration timeout, boolean readOnly, String nonce, Author onBehalfOf) {
+        if (readOnly && onBehalfOf.hasEndUser()) {
+            throw new IllegalArgumentException(
+                    "a transaction that only reads records no end user: remove one of the two");
+        }
         byte[] bytes = new byte[RANDOM_BYTES - nonce.length() / 2];
         random.nextBytes(bytes);
         String id = node.nodeId() + "~" + HexFormat.of().formatHex(bytes) + nonce;
         long openings = node.openings();
         return Task.startIn(
                         threads,
-                        () -> guard.store().beginGuarded(new Tx.Options(id, "", readOnly, Consistency.LINEARIZABLE)))
+                        () -> guard.store()
+                                .beginGuarded(
+                                        new Tx.Options(id, onBehalfOf.toString(), readOnly, Consistency.LINEARIZABLE)))
                 .thenApply(begun -> {
                     try {
                         if (open.size() >= OPEN_MAX) {

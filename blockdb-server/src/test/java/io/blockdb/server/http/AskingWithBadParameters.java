@@ -39,7 +39,8 @@ record AskingWithBadParameters(Asking asking, Description description) {
                 }
                 request.with(name, "{");
             }
-            case "table", "tables", "refused", "debezium", "file", "author" -> request.with(name, "t".repeat(256));
+            case "table", "tables", "refused", "debezium", "file", "author", "on_behalf_of" ->
+                request.with(name, "t".repeat(256));
             default -> request.with(name, "no such thing");
         }
         Answer answer = request.expect(400);

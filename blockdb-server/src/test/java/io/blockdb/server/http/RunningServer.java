@@ -88,7 +88,7 @@ public final class RunningServer implements AutoCloseable {
         return send("POST", path, body, headers);
     }
 
-    Answer send(String method, String path, String body, String... headers) throws IOException {
+    public Answer send(String method, String path, String body, String... headers) throws IOException {
         return send(port(), method, path, body, headers);
     }
 

@@ -59,7 +59,7 @@ class RedisRightsTest {
             Need.LOGIN,
             "ping, echo x, select 0, client id, multi, exec, discard, unwatch, unsubscribe, punsubscribe, command count,"
                     + " config get port, info, time, flushall, flushdb, swapdb, replicaof, slaveof, shutdown, debug,"
-                    + " restore, migrate",
+                    + " restore, migrate, blockdb.actor ann",
             Need.READ,
             "get k, getrange k 0 1, mget k, strlen k, exists k, type k, keys *, scan 0, dbsize, ttl k, pttl k,"
                     + " expiretime k, pexpiretime k, blockdb.history k, watch k, subscribe c, psubscribe c, pubsub numpat",

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Options;
 import io.blockdb.server.config.ServerConfig;
@@ -57,7 +58,7 @@ class OpenTransactionsTest {
     }
 
     private String begin() throws IOException {
-        return Task.await(transactions.begin(guard, Duration.ofMinutes(5), false, ""));
+        return Task.await(transactions.begin(guard, Duration.ofMinutes(5), false, "", Author.NONE));
     }
 
     private void read(String id, int number, int length) throws IOException {

@@ -3,6 +3,7 @@ package io.blockdb.server.http.json;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import io.blockdb.base.Author;
 import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -143,6 +144,11 @@ public final class JsonBody {
             throw HttpProblem.invalid(name + " must be a string");
         }
         return (String) value;
+    }
+
+    /** The end user and the reference that the body names. */
+    public Author onBehalfOf() {
+        return NameValidator.onBehalfOf(text("on_behalf_of"), text("reference"));
     }
 
     /** A string that is required. */

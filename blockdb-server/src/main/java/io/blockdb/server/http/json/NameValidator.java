@@ -1,5 +1,6 @@
 package io.blockdb.server.http.json;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import java.util.function.Function;
@@ -85,5 +86,15 @@ public final class NameValidator {
             Function<String, @Nullable String> texts, String name, JsonByteEncoding encoding) {
         String text = texts.apply(name);
         return text == null ? null : encoding.decode(name, text);
+    }
+
+    /** The end user and the reference of a write, from the fields or parameters of these names. */
+    public static Author onBehalfOf(@Nullable String endUser, @Nullable String reference) {
+        try {
+            return Author.requested(endUser, reference);
+        } catch (IllegalArgumentException e) {
+            throw HttpProblem.invalid(
+                    (reference == null ? "on_behalf_of: " : "on_behalf_of, reference: ") + e.getMessage());
+        }
     }
 }

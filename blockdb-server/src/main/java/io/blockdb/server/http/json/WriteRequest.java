@@ -3,6 +3,7 @@ package io.blockdb.server.http.json;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
 import io.blockdb.input.Utf8;
@@ -19,13 +20,15 @@ import org.jspecify.annotations.Nullable;
  * Reads the bodies of put and batch as a stream.
  *
  * @param operations the operations, in order
+ * @param onBehalfOf the end user and the reference of all of them
  */
-public record WriteRequest(List<Write> operations) {
+public record WriteRequest(List<Write> operations, Author onBehalfOf) {
     private static final long TTL_SECONDS_MAX = 100L * 366 * 24 * 3600;
     /** The latest expiry time that an entry can hold. */
     private static final long EXPIRES_AT_MAX = (1L << 53) - 1;
 
     private static final String FIELDS = "key, value, table, encoding, ttl_seconds, expires_at, if_sequence, if_absent";
+    private static final String FIELDS_OF_PUT = FIELDS + ", on_behalf_of, reference";
 
     /**
      * One operation.
@@ -61,6 +64,8 @@ public record WriteRequest(List<Write> operations) {
         private @Nullable String value;
         private @Nullable String table;
         private @Nullable String encoding;
+        private @Nullable String endUser;
+        private @Nullable String reference;
         private long ttlSeconds;
         private long expiresAt;
         /** 0: no condition. No client's entry has this sequence. */
@@ -154,7 +159,9 @@ public record WriteRequest(List<Write> operations) {
             Fields fields = new Fields("");
             fields.type = "put";
             object(json, fields, false);
-            return new WriteRequest(List.of(fields.orElse(defaults).write(config)));
+            return new WriteRequest(
+                    List.of(fields.orElse(defaults).write(config)),
+                    NameValidator.onBehalfOf(fields.endUser, fields.reference));
         });
     }
 
@@ -167,6 +174,8 @@ public record WriteRequest(List<Write> operations) {
         List<Write> operations = null;
         String table = defaults.table();
         String encoding = defaults.encoding();
+        String endUser = null;
+        String reference = null;
         List<Fields> read = new ArrayList<>();
         expectObject(json, "the body");
         while (json.nextToken() != JsonToken.END_OBJECT) {
@@ -192,7 +201,9 @@ public record WriteRequest(List<Write> operations) {
                 }
                 case "table" -> table = text(json, "", name);
                 case "encoding" -> encoding = text(json, "", name);
-                default -> throw unknown("", name, "operations, table, encoding");
+                case "on_behalf_of" -> endUser = text(json, "", name);
+                case "reference" -> reference = text(json, "", name);
+                default -> throw unknown("", name, "operations, table, encoding, on_behalf_of, reference");
             }
         }
         if (operations == null) {
@@ -216,7 +227,7 @@ public record WriteRequest(List<Write> operations) {
                     "the keys and values of the batch have " + bytes + " bytes: the maximum is "
                             + config.get(LimitSettings.BATCH_SIZE));
         }
-        return new WriteRequest(operations);
+        return new WriteRequest(operations, NameValidator.onBehalfOf(endUser, reference));
     }
 
     private static Write withNumber(Fields fields, int number, ServerConfig config) {
@@ -300,15 +311,25 @@ public record WriteRequest(List<Write> operations) {
                         throw HttpProblem.invalid(fields.what + "if_absent must be true or false");
                     }
                 }
+                case "on_behalf_of" -> fields.endUser = ofWholeWrite(json, fields, typed, name);
+                case "reference" -> fields.reference = ofWholeWrite(json, fields, typed, name);
                 case "type" -> {
                     if (!typed) {
-                        throw unknown(fields.what, name, FIELDS);
+                        throw unknown(fields.what, name, FIELDS_OF_PUT);
                     }
                     fields.type = text(json, fields.what, name);
                 }
-                default -> throw unknown(fields.what, name, (typed ? "type, " : "") + FIELDS);
+                default -> throw unknown(fields.what, name, typed ? "type, " + FIELDS : FIELDS_OF_PUT);
             }
         }
+    }
+
+    private static @Nullable String ofWholeWrite(JsonParser json, Fields fields, boolean inBatch, String name)
+            throws IOException {
+        if (inBatch) {
+            throw HttpProblem.invalid(fields.what + "a batch has one author: put " + name + " beside operations");
+        }
+        return text(json, "", name);
     }
 
     private static void expectObject(JsonParser json, String what) {

@@ -131,8 +131,8 @@ final class FileImport {
     /** Writes the file, after it was rehearsed. */
     ImportReport write() throws IOException {
         try (OperationInput input = open()) {
-            ImportReport report =
-                    new ImportReport(file.layout(), new DatabaseTarget(db, ImportedRange.nothing(db)), skipUnchanged);
+            ImportReport report = new ImportReport(
+                    file.layout(), new DatabaseTarget(db, ImportedRange.nothing(db), db.onBehalfOf()), skipUnchanged);
             Importer importer = report.importer();
             ImportBatcher batcher = batches(input);
             try {

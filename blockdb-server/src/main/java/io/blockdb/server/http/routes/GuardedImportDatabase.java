@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.base.Author;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.imports.ImportBatch;
 import io.blockdb.imports.ImportDatabase;
@@ -17,7 +18,7 @@ import java.util.List;
  *
  * <p>Threading: one thread at a time.
  */
-record GuardedImportDatabase(AccessGuard guard, ReportService reports) implements ImportDatabase {
+record GuardedImportDatabase(AccessGuard guard, Author onBehalfOf, ReportService reports) implements ImportDatabase {
 
     /** Fails if the caller may not write a batch. The lines of an export name their own tables, and create them. */
     void checkRights(ImportBatch batch) throws IOException {

@@ -117,7 +117,8 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
         BooleanSupplier retrySafe = () -> dryRun;
         ctx.attribute(ProblemMapper.RETRY_SAFE, retrySafe);
 
-        GuardedImportDatabase db = new GuardedImportDatabase(HttpArguments.guard(ctx), reports);
+        GuardedImportDatabase db =
+                new GuardedImportDatabase(HttpArguments.guard(ctx), HttpArguments.onBehalfOf(ctx), reports);
         FileImport job = new FileImport(db, config, name, file, options, table, skipUnchanged);
         ImportReport rehearsed = job.dryRun(new Deadline(timeout));
         if (!dryRun && !skipFailed && rehearsed.failed() > 0) {

@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Operation;
 import io.blockdb.db.OutcomeUnknownException;
@@ -61,7 +62,8 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
     }
 
     private void ingest(Context ctx) throws IOException {
-        GuardedStore store = LedgerResolver.store(ctx);
+        Author onBehalfOf = HttpArguments.onBehalfOf(ctx);
+        GuardedStore store = LedgerResolver.store(ctx).onBehalfOf(onBehalfOf);
         TableName table = NameValidator.clientTable(ctx.pathParam("table"));
         KeyTemplate key = template(ctx.queryParam("key"));
         TableName aside = secondTable("refused", ctx.queryParam("refused"), table);
@@ -82,7 +84,8 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
                 store.check(table, false); // The refused lines would show which values are taken.
             }
         }
-        String author = HttpArguments.guard(ctx).caller().id();
+        String author =
+                onBehalfOf.through(HttpArguments.guard(ctx).caller().id()).toString();
         RejectedEvents refusals = new RejectedEvents(aside, table, author, config);
         IngestEventReader reader = new IngestEventReader(
                 IngestBody.text(ctx, config.get(LimitSettings.BODY_SIZE)),

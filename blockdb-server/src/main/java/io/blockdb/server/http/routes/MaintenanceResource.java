@@ -60,7 +60,9 @@ record MaintenanceResource(LedgerResolver targets, MaintenanceService maintenanc
     }
 
     private void erase(Context asked) throws IOException {
-        JsonBody body = HttpArguments.body(asked, "table", "key", "encoding", "sequence_number", "reason", "wait_ms");
+        JsonBody body = HttpArguments.body(
+                asked, "table", "key", "encoding", "sequence_number", "reason", "wait_ms", "on_behalf_of", "reference");
+        String author = body.onBehalfOf().toString();
         TableName table = NameValidator.table(body.text("table"));
         byte[] key = NameValidator.checkedKey(
                 JsonByteEncoding.named(body.text("encoding")).decode("key", body.requiredText("key")), "the key");
@@ -81,7 +83,7 @@ record MaintenanceResource(LedgerResolver targets, MaintenanceService maintenanc
             answer(
                     ctx,
                     sequence,
-                    maintenance.of(target).erase(table, key, sequence, reason, "", Duration.ofMillis(wait)));
+                    maintenance.of(target).erase(table, key, sequence, reason, author, Duration.ofMillis(wait)));
         });
     }
 

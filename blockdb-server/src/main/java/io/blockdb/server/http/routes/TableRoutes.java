@@ -1,6 +1,7 @@
 package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.KeyRange;
@@ -105,7 +106,11 @@ public final class TableRoutes {
 
     private void write(Context ctx, Write write) throws IOException {
         writes.commit(
-                ctx, List.of(write), 200, written -> Json.object(json -> EntryJson.commit(json, written.commit())));
+                ctx,
+                List.of(write),
+                Author.NONE,
+                200,
+                written -> Json.object(json -> EntryJson.commit(json, written.commit())));
     }
 
     /** Whether a table was created or has entries. */

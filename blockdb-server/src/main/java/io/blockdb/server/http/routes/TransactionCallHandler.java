@@ -73,7 +73,7 @@ record TransactionCallHandler(OpenTransactions transactions, String nodeId, Serv
     }
 
     private CompletableFuture<Answer> begin(AccessGuard guard, byte[] body) {
-        JsonBody fields = JsonBody.of(body, "timeout_seconds", "read_only", "nonce");
+        JsonBody fields = JsonBody.of(body, "timeout_seconds", "read_only", "nonce", "on_behalf_of", "reference");
         String nonce = fields.text("nonce");
         if (nonce != null && !nonce.matches("[0-9a-f]{16}")) {
             throw HttpProblem.invalid("nonce must be 16 of the digits 0-9, a-f");
@@ -84,7 +84,12 @@ record TransactionCallHandler(OpenTransactions transactions, String nodeId, Serv
                     + " (cluster.transaction_timeout), is " + seconds);
         }
         return transactions
-                .begin(guard, Duration.ofSeconds(seconds), fields.flag("read_only", false), nonce == null ? "" : nonce)
+                .begin(
+                        guard,
+                        Duration.ofSeconds(seconds),
+                        fields.flag("read_only", false),
+                        nonce == null ? "" : nonce,
+                        fields.onBehalfOf())
                 .thenApply(id -> new Answer(201, 0, Json.success(json -> {
                     json.writeStringField("tx_id", id);
                     json.writeStringField("state", "open");
@@ -183,9 +188,11 @@ record TransactionCallHandler(OpenTransactions transactions, String nodeId, Serv
     }
 
     private Work<Answer> put(AccessGuard guard, byte[] body) {
-        Write write = WriteRequest.put(body, new Defaults(null, null), config)
-                .operations()
-                .get(0);
+        WriteRequest request = WriteRequest.put(body, new Defaults(null, null), config);
+        if (request.onBehalfOf().hasEndUser()) {
+            throw HttpProblem.invalid("a transaction has one author: give on_behalf_of when it begins");
+        }
+        Write write = request.operations().get(0);
         if (write.condition() != null) {
             throw HttpProblem.invalid("a transaction needs neither if_sequence nor if_absent: what it has read must not"
                     + " change before its commit");

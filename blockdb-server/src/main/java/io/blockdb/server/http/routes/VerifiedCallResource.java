@@ -73,7 +73,7 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
     }
 
     private void written(Context ctx) throws IOException {
-        JsonBody body = HttpArguments.body(ctx, "request_id", "ledger", "tx_id");
+        JsonBody body = HttpArguments.body(ctx, "request_id", "ledger", "tx_id", "on_behalf_of", "reference");
         String request = body.text("request_id");
         String ledger = body.text("ledger");
         String transaction = body.text("tx_id");
@@ -85,7 +85,7 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
         LedgerTarget home = new LedgerTarget(guard, ledger == null ? 0 : LedgerResolver.shardOf(ctx, ledger), false);
         RequestMemory.of(ctx).awaitTurn();
         WriteProof found = request != null
-                ? proofs.ofRequest(home, WriteResource.requestId("request_id", request), cosigned)
+                ? proofs.ofRequest(home, body.onBehalfOf(), WriteResource.requestId("request_id", request), cosigned)
                 : transaction == null ? null : proofs.ofTransaction(guard, transaction, cosigned);
         WriteProof proof = found == null ? null : proofs.endorsements().of(found, LedgerResource.wanted(ctx));
         HttpReplies.large(ctx, json -> {

@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
@@ -78,11 +79,15 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
     }
 
     private void put(Context ctx) throws IOException {
-        Write body = WriteRequest.put(RequestBodyReader.of(ctx), defaults(ctx), config)
-                .operations()
-                .get(0);
+        WriteRequest request = WriteRequest.put(RequestBodyReader.of(ctx), defaults(ctx), config);
+        Write body = request.operations().get(0);
         Write write = body.with(Preconditions.of(ctx, body.table(), body.key()));
-        commit(ctx, List.of(write), 201, written -> single(write, written, "Data stored successfully"));
+        commit(
+                ctx,
+                List.of(write),
+                request.onBehalfOf(),
+                201,
+                written -> single(write, written, "Data stored successfully"));
     }
 
     private void delete(Context ctx) throws IOException {
@@ -90,19 +95,24 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
         TableName table = NameValidator.clientTable(ctx.queryParam("table"));
         byte[] key = HttpArguments.key(ctx, encoding);
         Write write = new Write(table, key, null, encoding, 0, 0, Preconditions.of(ctx, table, key));
-        commit(ctx, List.of(write), 200, written -> single(write, written, "Data deleted successfully"));
+        commit(
+                ctx,
+                List.of(write),
+                HttpArguments.onBehalfOf(ctx),
+                200,
+                written -> single(write, written, "Data deleted successfully"));
     }
 
     private void batch(Context ctx) throws IOException {
-        List<Write> writes = WriteRequest.batch(RequestBodyReader.of(ctx), defaults(ctx), config)
-                .operations();
+        WriteRequest request = WriteRequest.batch(RequestBodyReader.of(ctx), defaults(ctx), config);
+        List<Write> writes = request.operations();
         GuardedStore store = LedgerResolver.store(ctx);
         List<String> ids = store.ledgers();
         List<String> ledgers = new ArrayList<>(writes.size());
         for (Write write : writes) {
             ledgers.add(ids.get(store.shardOf(write.table(), write.key())));
         }
-        commit(ctx, writes, 201, written -> many(written, ledgers));
+        commit(ctx, writes, request.onBehalfOf(), 201, written -> many(written, ledgers));
     }
 
     private static Defaults defaults(Context ctx) {
@@ -114,9 +124,9 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
      *
      * @param created status of the answer if something was written
      */
-    void commit(Context ctx, List<Write> writes, int created, Answer answer) throws IOException {
+    void commit(Context ctx, List<Write> writes, Author onBehalfOf, int created, Answer answer) throws IOException {
         GuardedStore store = LedgerResolver.store(ctx);
-        WriteBatch batch = new WriteBatch();
+        WriteBatch batch = new WriteBatch().onBehalfOf(onBehalfOf);
         for (Write write : writes) {
             add(store, batch, write);
         }

@@ -5,10 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.testing.Sample;
@@ -20,6 +22,7 @@ import java.util.Random;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -100,6 +103,38 @@ class EraseAfterTest {
         long before = db.snapshot().sequence();
         assertEquals(0, db.retention().eraseDue());
         assertEquals(before, db.snapshot().sequence());
+    }
+
+    private @Nullable String problem() {
+        return db.duties().stream()
+                .filter(duty -> duty.name().equals("retention"))
+                .findAny()
+                .orElseThrow()
+                .problem();
+    }
+
+    @Test
+    void aBlockFromTheFutureDelaysOnlyLaterValuesAndTheDutySaysUntilWhen() throws IOException {
+        put("early", 1);
+        pass(400);
+        put("ahead", 1);
+        long dated = db.stats().headTimestamp();
+        pass(-400);
+        assertNull(problem());
+        db.retention().eraseAfter(TABLE, MONTH, "");
+        put("later", 1);
+
+        pass(31);
+        assertEquals(1, db.retention().eraseDue());
+        assertTrue(isErased("early0"));
+        String until = TimeText.of(dated + 30 * EngineFixture.DAY);
+        assertTrue(String.valueOf(problem()).contains("table 't' keeps their values until " + until), this::problem);
+
+        pass(398);
+        assertNull(problem());
+        assertIdle();
+        pass(2);
+        assertEquals(2, db.retention().eraseDue());
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,11 @@ final class AnchorDelivery {
 
     private volatile AnchorFailure failure = AnchorFailure.NONE;
     private volatile boolean checked;
+
+    /** The oldest block that the anchor lacks, and when a report first found that. */
+    private long lacking = -1;
+
+    private long lackingSince;
 
     /** @param look how often it looks for a new checkpoint */
     AnchorDelivery(Anchor anchor, AnchoredLedger ledger, Duration look, Duration interval) {
@@ -112,6 +118,19 @@ final class AnchorDelivery {
         failure = ofLeader;
     }
 
+    /** A block with a time in the future counts from its first report, so that the alert still fires. */
+    private synchronized long ageSeconds(long height) {
+        long written = ledger.timeOf(height);
+        if (written < 0) {
+            return 0;
+        }
+        if (height != lacking) {
+            lacking = height;
+            lackingSince = ledger.now();
+        }
+        return TimeUnit.MICROSECONDS.toSeconds(Math.max(0, ledger.now() - Math.min(written, lackingSince)));
+    }
+
     AnchorStatus status(int shard, AnchorFailure ofLedger) {
         AnchoredCheckpoint accepted = accepted();
         long blocks = accepted == null ? 0 : accepted.size();
@@ -124,7 +143,7 @@ final class AnchorDelivery {
                 accepted == null
                         ? 0
                         : Objects.requireNonNull(accepted.by(anchor.name())).time(),
-                ledger.ageSeconds(blocks),
+                ageSeconds(blocks),
                 shown.problem(),
                 shown.alarm());
     }

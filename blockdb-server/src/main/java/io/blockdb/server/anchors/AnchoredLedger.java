@@ -18,7 +18,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -250,16 +249,13 @@ final class AnchoredLedger {
         return AnchorSubmission.blocks(replica);
     }
 
-    /** The age of a block; 0 if the ledger does not have it. */
-    long ageSeconds(long height) {
+    /** The time of a block; -1 if the ledger does not have it. */
+    long timeOf(long height) {
         try {
-            long time = height < AnchorSubmission.blocks(replica)
-                    ? replica.database().block(height).timestamp()
-                    : Long.MAX_VALUE;
-            return TimeUnit.MICROSECONDS.toSeconds(Math.max(0, now() - time));
+            return height < blocks() ? replica.database().block(height).timestamp() : -1;
         } catch (IOException | IllegalStateException e) {
-            LOG.debug("the age of block {} of {} is unknown: {}", height, this, e.toString());
-            return 0;
+            LOG.debug("the time of block {} of {} is unknown: {}", height, this, e.toString());
+            return -1;
         }
     }
 

@@ -28,6 +28,7 @@ import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -92,6 +93,20 @@ class AnchorSchedulerTest {
                 url,
                 Duration.ofDays(1),
                 Environment.system().clock());
+    }
+
+    @Test
+    void theAgeOfABlockFromTheFutureGrows() throws Exception {
+        Environment ahead =
+                Environment.system().withCalendar(InstantSource.offset(InstantSource.system(), Duration.ofDays(400)));
+        BlockDb.open(temp.resolve("db"), Options.defaults().withEnvironment(ahead))
+                .close();
+        try (Hook hook = new Hook()) {
+            hook.status = 503;
+            try (Running running = new Running(Map.of("anchors.webhook", hook.url()))) {
+                running.until("webhook", each -> each.ageSeconds() > 0);
+            }
+        }
     }
 
     @Test

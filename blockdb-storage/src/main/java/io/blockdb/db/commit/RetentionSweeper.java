@@ -3,6 +3,7 @@ package io.blockdb.db.commit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.DutyStatus.State;
 import io.blockdb.db.KeyRange;
@@ -29,6 +30,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +58,9 @@ public final class RetentionSweeper {
 
     /** A table rests for a hundredth of its period, up to this. In a cluster, each erasure purges the Raft log. */
     private static final Duration REST_MAX = Duration.ofMinutes(1);
+
+    /** A block that is less far ahead of the clock delays an erasure no more than a rest does. */
+    private static final long AHEAD_MICROS_MAX = TimeUnit.MICROSECONDS.convert(REST_MAX);
 
     /** Less than members and clients wait for an answer. */
     private static final Duration COUNT_TIME_MAX = Duration.ofSeconds(15);
@@ -109,7 +114,8 @@ public final class RetentionSweeper {
                         .every(Duration.ofSeconds(1))
                         .overdueAfter(Duration.ofHours(1))
                         .behind("seconds", () -> overdueSeconds(reportStepsMax))
-                        .check(State.OVERDUE, this::neglect));
+                        .check(State.OVERDUE, this::neglect)
+                        .check(State.PAUSED, this::postponement));
     }
 
     /** Works in the background from now on, whenever this member leads. */
@@ -165,6 +171,26 @@ public final class RetentionSweeper {
                             + " not erase in the background. Run 'erase --due', or a server with background_erasure";
         } catch (IOException | IllegalStateException e) {
             LOG.debug("it is not known whether values are due", e);
+            return null;
+        }
+    }
+
+    /** Says until when values are not erased, because their blocks have a time in the future; else null. */
+    private @Nullable String postponement() {
+        try {
+            long newest = state.published().timestamp();
+            boolean ahead = state.level() >= RetentionTable.LEVEL && newest - clock.micros() > AHEAD_MICROS_MAX;
+            Task soonest = (ahead ? tasks(views.now()) : List.<Task>of())
+                    .stream().min(Comparator.comparing(Task::period)).orElse(null);
+            return soonest == null
+                    ? null
+                    : "new blocks are dated " + TimeText.of(newest)
+                            + ", ahead of the clock, and a value ages from the time"
+                            + " of its block. So table '" + soonest.table() + "' keeps their values until "
+                            + TimeText.of(ErasureProtection.reaches(newest, soonest.period()))
+                            + ". If the clock is slow, set it. Otherwise erase those values by key when they are due";
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("it is not known whether erasures are postponed", e);
             return null;
         }
     }

@@ -18,14 +18,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The table {@code [cluster]} of the settings. */
 public final class ClusterSettings {
     static final SettingTable TABLE = new SettingTable("cluster", "This node and its peers.");
 
-    private static final Pattern HOST_AND_PORT = Pattern.compile("(\\[[0-9A-Fa-f:.]+\\]|[^:\\s\\[\\]]+):([0-9]{1,5})");
     private static final Pattern LEDGER_NAME = Pattern.compile("[!-*,-~]{1,200}");
 
     public static final Setting<String> NODE_ID = TABLE.declare(
@@ -56,7 +54,9 @@ public final class ClusterSettings {
 
     public static final Setting<Optional<String>> JOIN = TABLE.declare(
                     "join",
-                    orNone(text("a member's address such as \"10.0.0.1:8080\"", ClusterSettings::isAddress)),
+                    orNone(text(
+                            "a member's address such as \"10.0.0.1:8080\"",
+                            text -> Peer.parseWithOrWithoutId(text).isPresent())),
                     "")
             .flag("--join")
             .help("A member of a running cluster that this node is to join, as \"host:port\". \"\": none.");
@@ -115,9 +115,4 @@ public final class ClusterSettings {
             .help("Seconds after which one that nobody ended is undone.");
 
     private ClusterSettings() {}
-
-    private static boolean isAddress(String text) {
-        Matcher matcher = HOST_AND_PORT.matcher(text);
-        return matcher.matches() && Integer.parseInt(matcher.group(2)) <= 65_535;
-    }
 }

@@ -33,6 +33,11 @@ public record Peer(String id, String host, int port, int raftPort) {
         return new Peer("", address.substring(0, colon), port, raftPort(port));
     }
 
+    /** Parses a peer whose id may be left out, as in {@code host:port:raftport}; empty if the text is not valid. */
+    public static Optional<Peer> parseWithOrWithoutId(String text) {
+        return parse("id:" + text).or(() -> parse(text));
+    }
+
     /** Whether a text is {@code host:port} of a node whose port for peers can be the default one. */
     public static boolean isAddress(String text) {
         return parse("id:" + text)

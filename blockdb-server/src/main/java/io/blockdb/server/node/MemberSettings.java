@@ -34,7 +34,7 @@ final class MemberSettings {
         List<Peer> peers = new ArrayList<>(config.peers());
         String join = config.get(ClusterSettings.JOIN).orElse(null);
         if (join != null) {
-            peers.add(Peer.at(join));
+            peers.add(Peer.parseWithOrWithoutId(join).orElseThrow());
         }
         int raftPort = config.get(ClusterSettings.RAFT_PORT) == 0
                 ? Peer.raftPort(config.get(ServerSettings.PORT))

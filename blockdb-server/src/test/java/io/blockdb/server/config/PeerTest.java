@@ -3,6 +3,7 @@ package io.blockdb.server.config;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -37,5 +38,18 @@ class PeerTest {
                 "n /:h:1")) {
             assertEquals(Optional.empty(), Peer.parse(none), none);
         }
+    }
+
+    @Test
+    void theMemberToJoinIsWrittenAsAPeerWithOrWithoutItsId() {
+        for (String text : List.of("db:8080", "node2:db:8080", "db:8080:9080", "node2:db:8080:9080")) {
+            Peer peer = Peer.parseWithOrWithoutId(text).orElseThrow();
+            assertEquals("db 8080 9080", peer.host() + " " + peer.port() + " " + peer.raftPort(), text);
+            assertEquals(
+                    Optional.of(text),
+                    ServerConfig.of(Map.of("cluster.join", text)).get(ClusterSettings.JOIN));
+        }
+        assertEquals(7, Peer.parseWithOrWithoutId("[::1]:8080:7").orElseThrow().raftPort());
+        assertEquals(Optional.empty(), Peer.parseWithOrWithoutId("node2:db"));
     }
 }

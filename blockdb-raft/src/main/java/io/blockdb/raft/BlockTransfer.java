@@ -20,6 +20,7 @@ import java.util.Collection;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,6 +93,28 @@ final class BlockTransfer {
                 other.blocks(),
                 blocks -> Task.await(MemberService.state(server, blocks, ANSWER_MILLIS))
                         .lastHash());
+    }
+
+    /** A question about a block. */
+    @FunctionalInterface
+    interface BlockTest {
+        boolean passes(LedgerBlock block) throws IOException;
+    }
+
+    /** The first block of a server, from a height on, that passes a test; null if none does. */
+    static @Nullable LedgerBlock find(Channel server, long fromHeight, BlockTest test) throws IOException {
+        try (PrefetchedResponses messages = MemberService.blocks(server, fromHeight)) {
+            for (byte[] message; (message = messages.next()) != null; ) {
+                LedgerBlock block =
+                        message.length == END_LENGTH ? null : LedgerBlock.received(server.authority(), message);
+                if (block == null || test.passes(block)) {
+                    return block;
+                }
+            }
+        } catch (StatusRuntimeException e) {
+            throw Rpc.answered(server, e);
+        }
+        throw new EOFException(server.authority() + " sent blocks without an end");
     }
 
     /**

@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,8 +80,9 @@ final class ClockSkewMonitor {
      * @param entered whether this member belongs to its group and has caught up
      */
     void tick(boolean entered) {
-        boolean due = System.nanoTime() - looked >= LOOK_NANOS;
-        if (entered && (due || !clock.isSet() || !clock.isOwn() || clock.doubt() != null)) {
+        boolean due = System.nanoTime() - looked >= LOOK_NANOS
+                || !peerDirectory.wrongAddresses().isEmpty();
+        if (entered && (due || !clock.isSet() || !clock.isOwn() || clock.doubt() != null || clock.jumpMicros() != 0)) {
             vote();
         }
         if (entered && due) {
@@ -123,6 +125,9 @@ final class ClockSkewMonitor {
                 .flatMap(answer -> answer.join().stream())
                 .filter(TimedAnswer::isPrompt)
                 .toList();
+        long skew = TimeUnit.MILLISECONDS.toMicros(maxMillis);
+        clock.confirmJump(
+                answers.stream().map(answer -> answer.at(System.nanoTime())).toList(), skew);
         long before = System.nanoTime();
         TimedAnswer own =
                 new TimedAnswer(host.config.nodeId(), clock.own().micros(), host.state(), before, System.nanoTime());
@@ -131,18 +136,21 @@ final class ClockSkewMonitor {
         Stream.concat(Stream.of(own), answers.stream())
                 .forEach(answer -> readings.putIfAbsent(answer.member(), answer.at(own.answered())));
         if (own.isPrompt()) {
-            clock.vote(
-                    List.copyOf(readings.values()),
-                    own.answered(),
-                    addresses.size() + 1,
-                    TimeUnit.MILLISECONDS.toMicros(maxMillis));
+            clock.vote(List.copyOf(readings.values()), own.answered(), addresses.size() + 1, skew);
         }
     }
 
     private Optional<TimedAnswer> ask(String address) {
         long asked = System.nanoTime();
         return Optional.ofNullable(peerDirectory.infoAt(address))
+                .filter(info -> !isOfAnotherCluster(info))
                 .map(info -> new TimedAnswer(info.nodeId(), info.time(), info.server(), asked, System.nanoTime()));
+    }
+
+    /** After a recovery, a member's address may lead to another generation. Its clock must not hide that this one has slept. */
+    private boolean isOfAnotherCluster(MemberInfo server) {
+        RaftGroupId id = group.id();
+        return id != null && server.group() != null && !id.getUuid().equals(server.group());
     }
 
     private void report() {

@@ -209,7 +209,7 @@ final class FaultMonitor {
 
     private void reconnect() {
         for (RaftPeer peer : group.others()) {
-            channels.reconnect(peer);
+            channels.reconnect(peer.getAddress());
             workers.execute(() -> group.reconnect(peer.getId()));
         }
         channels.closeStreams();

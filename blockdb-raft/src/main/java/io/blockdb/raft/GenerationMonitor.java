@@ -1,6 +1,5 @@
 package io.blockdb.raft;
 
-import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.MemberList;
@@ -16,11 +15,13 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -32,18 +33,21 @@ import org.slf4j.LoggerFactory;
  * Exchanges reports with other servers of this ledger, and carries out what the {@link GenerationArbiter} decides. It also keeps
  * the {@link MemberList} current. Shard 0 stands for the whole server.
  *
- * <p>Threading: any thread. Only {@link #tick} and {@link #close} write files.
+ * <p>Threading: any thread. Only {@link #tick}, {@link #watch} and {@link #close} write files.
  */
 final class GenerationMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(GenerationMonitor.class);
 
     private static final long ANSWER_MILLIS = 1_000;
 
-    /** Servers that are no members are asked only at every fifth tick. */
-    private static final int OUTSIDER_TICKS = 5;
+    /** A generation that has been silent for this long is neither compared nor reported. */
+    private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** After a crash, the newest block tells of later service. */
-    private static final long STORE_MILLIS = 60_000;
+    /** A cluster whose ledger has not changed for this long may have been replaced. */
+    private static final long ABSENCE_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+    /** The successor may have addresses that this server does not know. It calls within this time. */
+    static final long LISTEN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** The replica of shard 0 attempts it once a second. */
     final Duty duty = new Duty("generations", "looking for other clusters with this ledger", this::tick)
@@ -51,19 +55,24 @@ final class GenerationMonitor {
 
     private final RaftHost host;
     private final Object storing = new Object();
+    private final Object comparing = new Object();
 
-    /** Servers that had this ledger in another generation, since this process started. */
-    private final Set<String> outsiders = ConcurrentHashMap.newKeySet();
+    /** The addresses of the members of earlier generations. They may come back at any time, so {@code raft/MEMBERS} keeps them. */
+    private final Set<String> former = new ConcurrentSkipListSet<>();
+
+    /** The last report of each other generation. */
+    private final Map<Long, Contact> contacts = new ConcurrentHashMap<>();
 
     private volatile @Nullable GenerationArbiter arbiter;
-    private volatile GenerationFile stored = new GenerationFile(-1, 0, List.of());
-    private volatile long servedAt;
+    private volatile GenerationFile stored = new GenerationFile(-1, List.of());
+    private volatile long startedNanos;
 
     // Only tick uses these.
     private final Set<Integer> compared = new HashSet<>();
     private @Nullable MemberList listed;
     private @Nullable Rival enforced;
-    private long ticks;
+
+    private record Contact(long generation, String address, long clockOffsetMillis, long nanos) {}
 
     GenerationMonitor(RaftHost host) {
         this.host = host;
@@ -72,12 +81,8 @@ final class GenerationMonitor {
     /** Reads what this server remembers. Called when its replicas are open, and before Raft starts. */
     void load() throws IOException {
         stored = GenerationFile.read(host.directory);
-        long newest = stored.servedAt();
-        for (RaftMember member : host.members()) {
-            LedgerPoint head = member.openDatabase().engine().head();
-            newest = Math.max(newest, head == null ? 0 : head.timestamp() / 1000);
-        }
-        servedAt = newest;
+        former.addAll(FormerCluster.addresses(host.directory));
+        startedNanos = System.nanoTime();
     }
 
     private RaftMember first() {
@@ -92,33 +97,17 @@ final class GenerationMonitor {
         return host.config.clock().micros() / 1000;
     }
 
-    /** The arbiter, which knows the present. Null while this server belongs to no cluster. */
-    private @Nullable GenerationArbiter observe() {
-        ReplicationGroup group = first().group();
-        RaftGroupId id = group.id();
-        if (id == null) {
-            return null;
-        }
-        GenerationArbiter current = arbiterOf(Generation.of(id.getUuid()));
-        boolean hasLeader = first().joiner().isReady() && group.leader() != null;
-        current.observe(hasLeader);
-        if (hasLeader
-                && current.obstacle() == null
-                && host.config.clock().refusal().isEmpty()) {
-            servedAt = date();
-        }
-        return current;
+    /** Null while this server belongs to no cluster. */
+    private @Nullable GenerationArbiter arbiter() {
+        RaftGroupId id = first().group().id();
+        return id == null ? null : arbiterOf(Generation.of(id.getUuid()));
     }
 
     private synchronized GenerationArbiter arbiterOf(long generation) {
         GenerationArbiter current = arbiter;
         if (current == null || current.generation() != generation) {
             List<Rival> known = stored.generation() == generation ? stored.rivals() : List.of();
-            current = new GenerationArbiter(
-                    new GenerationFile(generation, servedAt, known),
-                    host.config.raftAddress(),
-                    this::date,
-                    () -> System.nanoTime() / 1_000_000);
+            current = new GenerationArbiter(new GenerationFile(generation, known), host.config.raftAddress());
             arbiter = current;
         }
         return current;
@@ -138,7 +127,27 @@ final class GenerationMonitor {
     /** Why no replica of this server may serve; empty if they may. */
     String pauseReason() {
         Rival rival = obstacle();
-        return rival == null ? "" : rival.reason();
+        return rival == null ? "" : rival.reason(generation());
+    }
+
+    /** Names another generation that answers, while nothing is decided; else empty. */
+    String warning() {
+        return pending().stream()
+                .filter(contact -> obstacle() == null)
+                .map(contact -> GenerationReport.introduce(contact.address())
+                        + "Nothing is decided until a majority of each answers. If that member is left over, stop it")
+                .findFirst()
+                .orElse("");
+    }
+
+    private List<Contact> pending() {
+        GenerationArbiter current = arbiter;
+        return contacts.values().stream()
+                .filter(contact -> current != null
+                        && contact.generation() != current.generation()
+                        && current.verdict(contact.generation()).isPending()
+                        && System.nanoTime() - contact.nanos() < SILENT_NANOS)
+                .toList();
     }
 
     /** The generation to which this one has lost; -1 for none. */
@@ -147,86 +156,138 @@ final class GenerationMonitor {
         return rival != null && rival.verdict().isDefeat() ? rival.generation() : -1;
     }
 
-    /** Keeps asking the members of a former generation, which may only be cut off. */
-    void watch(Collection<String> addresses) {
-        outsiders.addAll(addresses);
+    /** Keeps asking the members of a former generation, also after a restart. */
+    void watch(Collection<String> addresses) throws IOException {
+        synchronized (storing) {
+            if (!former.containsAll(addresses)) {
+                List<String> all = Stream.concat(former.stream(), addresses.stream())
+                        .distinct()
+                        .toList();
+                new MemberList(ledgerId(), all).write(new DiskFileSystem(), host.directory);
+                former.addAll(addresses);
+            }
+        }
     }
 
-    /** Takes note of any server's answer. That is all that an older release tells of its generation. */
+    /** Takes note of any server's answer. That is all that release 0.1 tells of its generation. */
     void recordPeer(MemberInfo server) {
-        GenerationArbiter current = server.ledgerId().equals(ledgerId()) ? observe() : null;
-        long newest = Math.max(Generation.of(server.group()), server.details().supersededBy());
-        if (current != null && newest > current.generation()) {
-            outsiders.add(server.raftAddress());
-            current.hear(new GenerationReport(newest, server.raftAddress(), server.time() / 1000, 0, List.of()));
+        GenerationArbiter current = server.ledgerId().equals(ledgerId()) ? arbiter() : null;
+        long generation = Generation.of(server.group());
+        if (current != null && generation > current.generation()) {
+            Long agreed = server.server().agreedTime();
+            long now = (agreed == null ? server.time() : agreed) / 1000;
+            hear(current, new GenerationReport(generation, server.raftAddress(), now, 0, List.of()));
         }
     }
 
     /** Takes the report of another server, and answers with the own one. */
     GenerationReport meet(GenerationReport other) {
-        GenerationArbiter current = observe();
+        GenerationArbiter current = arbiter();
         if (current == null) {
             return new GenerationReport(-1, host.config.raftAddress(), date(), 0, List.of());
         }
-        current.hear(other);
-        return current.report();
+        hear(current, other);
+        return current.report(date());
     }
 
-    /** Exchanges reports with the members and some more servers. Takes up to a second. */
-    void exchange(Set<String> more) {
-        GenerationArbiter current = observe();
-        if (current == null) {
-            return;
+    private void hear(GenerationArbiter current, GenerationReport other) {
+        current.hear(other);
+        if (other.generation() >= 0 && other.generation() != current.generation()) {
+            contacts.put(
+                    other.generation(),
+                    new Contact(other.generation(), other.address(), other.now() - date(), System.nanoTime()));
         }
-        ReplicationGroup group = first().group();
-        List<String> members = group.others().stream().map(RaftPeer::getAddress).toList();
-        List<GenerationReport> ofMembers = new CopyOnWriteArrayList<>();
-        Stream.concat(members.stream(), more.stream())
+    }
+
+    /** Exchanges reports with all addresses that this server knows. Takes up to a second. */
+    private void exchange(GenerationArbiter current) {
+        GenerationReport own = current.report(date());
+        Stream.of(
+                        first().joiner().others().stream(),
+                        former.stream(),
+                        own.rivals().stream().map(Rival::address),
+                        pending().stream().map(Contact::address))
+                .flatMap(addresses -> addresses)
                 .distinct()
-                .map(address -> MemberService.meet(host.channels.toAnyCluster(address), current.report(), ANSWER_MILLIS)
-                        .thenAccept(report -> {
-                            current.hear(report);
-                            if (members.contains(address)) {
-                                ofMembers.add(report);
-                            }
-                        })
+                .map(address -> MemberService.meet(host.channels.toAnyCluster(address), own, ANSWER_MILLIS)
+                        .thenAccept(report -> hear(current, report))
                         .exceptionally(silentOrOlderRelease -> null))
                 .toList()
                 .forEach(CompletableFuture::join);
-        current.count(ofMembers, group.peers().size());
+    }
+
+    /** Returns a newer generation that has a majority and could not be compared, with the reason; else an empty text. */
+    private String compare(GenerationArbiter current) {
+        String unsettled = "";
+        synchronized (comparing) {
+            for (Contact other : pending()) {
+                MemberList known = new MemberList(ledgerId(), List.of(host.config.raftAddress(), other.address()));
+                try {
+                    new GenerationSurvey(host, known, current.report(date()), other.generation())
+                            .inform(current, other.clockOffsetMillis());
+                } catch (IOException e) {
+                    LOG.debug("the generations are compared later", e);
+                    if (other.generation() > current.generation()) {
+                        unsettled = GenerationReport.introduce(other.address())
+                                + "This member is waiting until the two can be compared: " + e.getMessage();
+                    }
+                }
+            }
+        }
+        return unsettled;
+    }
+
+    /**
+     * Looks for other generations before a replica begins to serve.
+     *
+     * @throws IOException if it must not serve now
+     */
+    void requireNotReplaced() throws IOException {
+        GenerationArbiter current = arbiter();
+        if (current == null) {
+            return;
+        }
+        long active = Math.max(current.generation(), host.state().newestBlock() / 1000);
+        if (date() - active > ABSENCE_MILLIS && System.nanoTime() - startedNanos < LISTEN_NANOS) {
+            throw new IOException("waiting to hear whether another cluster has replaced this one");
+        }
+        exchange(current);
+        String unsettled = obstacle() == null ? compare(current) : "";
+        if (obstacle() != null || !unsettled.isEmpty()) {
+            throw new IOException(unsettled.isEmpty() ? pauseReason() : unsettled);
+        }
     }
 
     private StepResult tick() throws IOException {
-        Rival rival = obstacle();
-        if (rival != null) {
-            outsiders.add(rival.address());
+        GenerationArbiter current = arbiter();
+        if (current != null) {
+            exchange(current);
+            if (first().isLeader()) {
+                compare(current);
+            }
         }
-        exchange(ticks++ % OUTSIDER_TICKS == 0 ? outsiders : Set.of());
-        store(STORE_MILLIS);
+        store();
         enforce(obstacle());
         listMembers();
         return StepResult.DONE;
     }
 
-    /** Records until when this server has served. */
+    /** Records what this server has heard since the last tick. */
     void close() {
         try {
-            store(0);
+            store();
         } catch (IOException e) {
             LOG.warn("the state of the generation is not recorded: {}", e.toString());
         }
     }
 
-    private void store(long toleranceMillis) throws IOException {
+    private void store() throws IOException {
         synchronized (storing) {
             GenerationArbiter current = arbiter;
-            if (current == null) {
-                return;
-            }
-            GenerationFile now = new GenerationFile(
-                    current.generation(), servedAt, current.report().rivals());
-            if (!now.rivals().equals(stored.rivals())
-                    || Math.abs(now.servedAt() - stored.servedAt()) > toleranceMillis) {
+            List<Rival> rivals =
+                    current == null ? List.of() : current.report(date()).rivals();
+            if (current != null && !rivals.equals(stored.rivals())) {
+                GenerationFile now = new GenerationFile(current.generation(), rivals);
                 now.write(host.directory);
                 stored = now;
             }
@@ -244,10 +305,11 @@ final class GenerationMonitor {
                     }
                 }
             } else {
-                LOG.error("{}", rival.reason());
+                String reason = rival.reason(generation());
+                LOG.error("{}", reason);
                 if (rival.verdict().isDefeat()) {
                     host.incarnation().supersede();
-                    host.members().forEach(member -> member.halt(new IOException(rival.reason())));
+                    host.members().forEach(member -> member.halt(new IOException(reason)));
                 }
             }
             enforced = rival;

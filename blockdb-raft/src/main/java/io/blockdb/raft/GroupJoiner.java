@@ -240,13 +240,7 @@ final class GroupJoiner {
         }
         waitingFor = group.leader() == null ? "waiting for a leader" : BEHIND;
         replica.catchUp();
-        if (shard == 0) {
-            host.generations.exchange(Set.of());
-        }
-        String pause = host.generations.pauseReason();
-        if (!pause.isEmpty()) {
-            throw new IOException(pause);
-        }
+        host.generations.requireNotReplaced();
         host.forks.clear(shard);
         Files.deleteIfExists(removed);
         formerLog = null;
@@ -297,16 +291,22 @@ final class GroupJoiner {
         }
         BootstrapPlanner.Step step =
                 BootstrapPlanner.decide(peerDirectory.self(), answers, config.peers(), peerIdLifecycle.onlyJoins());
-        if (step instanceof BootstrapPlanner.Step.Replay || step instanceof BootstrapPlanner.Step.Form) {
-            requireFormerClusterStopped();
+        List<String> founders = new ArrayList<>(config.peers());
+        founders.add(config.raftAddress());
+        boolean forms = step instanceof BootstrapPlanner.Step.Replay || step instanceof BootstrapPlanner.Step.Form;
+        if (forms) {
+            requireFormerClusterStopped(founders);
+        }
+        if (forms || formerLog != null) {
+            host.generations.watch(FormerCluster.addresses(config.directory()).stream()
+                    .filter(address -> !founders.contains(address))
+                    .toList());
         }
         return step;
     }
 
     /** A refusal lasts. Otherwise this server would replace the cluster at its next outage. */
-    private void requireFormerClusterStopped() throws IOException {
-        List<String> founders = new ArrayList<>(config.peers());
-        founders.add(config.raftAddress());
+    private void requireFormerClusterStopped(List<String> founders) throws IOException {
         try {
             FormerCluster.requireStopped(channels, config.directory(), founders);
         } catch (MemberRefusedException e) {
@@ -314,9 +314,6 @@ final class GroupJoiner {
             stop(String.valueOf(e.getMessage()));
             throw e;
         }
-        host.generations.watch(FormerCluster.addresses(config.directory()).stream()
-                .filter(address -> !founders.contains(address))
-                .toList());
     }
 
     private void take(BootstrapPlanner.Step step) throws IOException {
@@ -445,7 +442,11 @@ final class GroupJoiner {
                 waitingFor = "waiting to be added to the cluster: " + e.getMessage();
             }
             pause();
-            for (String address : others()) {
+            Set<String> asked = others();
+            if (!leader.isEmpty()) {
+                asked.add(leader); // That renews the connection if it leads to another server.
+            }
+            for (String address : asked) {
                 MemberInfo info = peerDirectory.infoAt(address);
                 if (info != null && isOfThisGroup(info) && !info.leader().isEmpty()) {
                     leader = info.leader();

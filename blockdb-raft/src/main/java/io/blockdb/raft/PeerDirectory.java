@@ -35,6 +35,8 @@ final class PeerDirectory {
     /** How long a server has to answer. */
     private static final long ANSWER_MILLIS = 1_000;
 
+    private static final String CHECK_NAMES = ". If that lasts, check the name service";
+
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final Executor workers;
@@ -51,6 +53,9 @@ final class PeerDirectory {
 
     /** The problem of a server that has a member's name and address, but another id. */
     private final Map<RaftPeerId, String> successors = new ConcurrentHashMap<>();
+
+    /** Who has last answered at an address, if that server has another address. */
+    private final Map<String, String> strangers = new ConcurrentHashMap<>();
 
     private record CachedInfo(MemberInfo info, long time, long clockOffsetMillis) {}
 
@@ -84,10 +89,12 @@ final class PeerDirectory {
         try {
             MemberInfo info = MemberService.info(channels.to(address), ANSWER_MILLIS);
             refusals.remove(address);
+            checkAddress(address, info);
             met.accept(info);
             return info;
         } catch (IOException e) {
             LOG.debug("{} does not say what it holds: {}", address, e.toString());
+            strangers.remove(address);
             String refusal = channels.refusal(e);
             if (refusal.isEmpty()) {
                 refusals.remove(address);
@@ -98,11 +105,60 @@ final class PeerDirectory {
         }
     }
 
+    /** A name is resolved only for a new connection, and one that leads to the wrong server does not end by itself. */
+    private void checkAddress(String address, MemberInfo answer) {
+        if (answer.raftAddress().equals(address)) {
+            strangers.remove(address);
+            return;
+        }
+        strangers.put(address, answer.nodeId());
+        if (channels.reconnect(address)) {
+            group.others().stream()
+                    .filter(peer -> peer.getAddress().equals(address))
+                    .forEach(peer -> workers.execute(() -> group.reconnect(peer.getId())));
+        }
+    }
+
+    /** Which members' addresses lead to other servers, and what to do; empty if none do. */
+    String wrongAddresses() {
+        String wrong = strangers.isEmpty()
+                ? ""
+                : group.others().stream()
+                        .map(this::wrongAddress)
+                        .filter(text -> !text.isEmpty())
+                        .collect(Collectors.joining(", "));
+        return wrong.isEmpty() ? "" : wrong + CHECK_NAMES;
+    }
+
+    private String wrongAddress(RaftPeer member) {
+        String stranger = strangers.get(member.getAddress());
+        return stranger == null
+                ? ""
+                : "the address " + member.getAddress() + " of " + Voter.nameOf(member.getId()) + " answers as "
+                        + stranger;
+    }
+
+    /** As {@link #wrongAddresses}, if they keep this member from its leader or from a majority. */
+    String cutOffReason() {
+        if (strangers.isEmpty()) {
+            return "";
+        }
+        RaftPeer leader = group.leader();
+        List<RaftPeer> lost = group.others().stream()
+                .filter(peer -> strangers.containsKey(peer.getAddress()))
+                .toList();
+        return (leader != null && lost.contains(leader))
+                        || 2 * lost.size() >= group.peers().size()
+                ? wrongAddresses()
+                : "";
+    }
+
     /** Which running servers cannot be called, and why, as the end of a message. Empty if there are none. */
     String refusals() {
+        String wrong = wrongAddresses();
         return refusals.entrySet().stream()
                 .map(server -> "; " + server.getKey() + ": " + server.getValue())
-                .collect(Collectors.joining());
+                .collect(Collectors.joining("", "", wrong.isEmpty() ? "" : "; " + wrong));
     }
 
     /** Why the last call to an address has failed although a server runs there; else null. */
@@ -112,7 +168,8 @@ final class PeerDirectory {
     }
 
     private String whySilent(RaftPeer member) {
-        String problem = successors.getOrDefault(member.getId(), "");
+        String wrong = wrongAddress(member);
+        String problem = wrong.isEmpty() ? successors.getOrDefault(member.getId(), "") : wrong + CHECK_NAMES;
         return problem.isEmpty() ? refusals.getOrDefault(member.getAddress(), MemberStatus.SILENT) : problem;
     }
 

@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -170,8 +171,15 @@ final class RaftHost implements RaftCallFilter.Host {
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse("");
+        RaftMember first = members.get(0);
+        String addresses = first == null || !first.peerDirectory.cutOffReason().isEmpty()
+                ? ""
+                : first.peerDirectory.wrongAddresses();
+        String warning = Stream.of(clock.warning(), generations.warning(), addresses)
+                .filter(text -> !text.isEmpty())
+                .collect(Collectors.joining("; "));
         return new MemberInfo.ServerState(
-                clock.isSet() ? clock.micros() : null, newestBlock, new MemberCondition(fault, clock.deviation()));
+                clock.isSet() ? clock.micros() : null, newestBlock, new MemberCondition(fault, warning));
     }
 
     /** Who this server's replica of a shard is, as far as that is known yet. */

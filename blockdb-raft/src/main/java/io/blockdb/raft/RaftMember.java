@@ -49,6 +49,7 @@ public final class RaftMember implements AutoCloseable {
     private static final long UPKEEP_MILLIS = 1_000;
 
     final DiskMonitor disk;
+    final PeerDirectory peerDirectory;
     private final MemberConfig config;
     private final Options options;
     private final Path directory;
@@ -56,7 +57,6 @@ public final class RaftMember implements AutoCloseable {
     private final LedgerInitializer initializer;
     private final ReplicationGroup group;
     private final MemberChannels channels;
-    private final PeerDirectory peerDirectory;
     private final QuorumSigner signer;
     private final Membership membership;
     private final FastFailover failover;
@@ -376,10 +376,10 @@ public final class RaftMember implements AutoCloseable {
 
     /** Proposes, because this member leads. */
     SubmitOutcome submit(byte[] proposal) {
-        if (disk.hangs()
-                || !host.generations.pauseReason().isEmpty()
-                || (ProposalHeader.hasBatches(proposal)
-                        && !config.clock().refusal().isEmpty())) {
+        // A member that pauses takes empty proposals, so that a majority can still confirm it.
+        boolean pauses = !host.generations.pauseReason().isEmpty()
+                || !config.clock().refusal().isEmpty();
+        if (disk.hangs() || (pauses && ProposalHeader.hasBatches(proposal))) {
             return SubmitOutcome.NOT_APPENDED;
         }
         if (disk.hasRoom()) {
@@ -454,6 +454,7 @@ public final class RaftMember implements AutoCloseable {
         }
         String reason = waitingFor();
         reason = reason.isEmpty() ? writeRefusal() : reason;
+        reason = reason.isEmpty() ? peerDirectory.cutOffReason() : reason;
         return reason.isEmpty() ? faultMonitor.lag() : reason;
     }
 

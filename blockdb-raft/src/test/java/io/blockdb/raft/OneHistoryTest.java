@@ -8,17 +8,21 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.Clocks;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.format.MemberList;
+import io.blockdb.io.Environment;
 import io.blockdb.raft.generations.DivergedHistoryException;
 import io.blockdb.raft.generations.PeerFile;
+import io.blockdb.raft.health.MemberCondition;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -110,48 +114,119 @@ class OneHistoryTest {
         members.start(name);
     }
 
-    /** Has "c" form a generation of its own at another address, without a way to ask the others, and write there. */
+    /** Has "c" form a generation of its own at another address, without a way to ask the others. */
     private void splitOff() throws IOException {
         members.stop("c");
         Files.deleteIfExists(members.directory("c").resolve(MemberList.FILE_NAME));
-        MemberFiles.request(members.directory("c"), MemberFiles.Recovery.ALONE);
-        members.drawPort("c");
-        members.start(members.config("c", List.of(), false));
-        members.database("c").put(bytes("only on c"), VALUE);
+        recoverElsewhere();
     }
 
-    private void introduce() {
-        members.member("c").host().generations.exchange(Set.of(members.address("a")));
+    private void recoverElsewhere() throws IOException {
+        MemberFiles.request(members.directory("c"), MemberFiles.Recovery.ALONE);
+        members.drawPort("c");
+        startWithoutPeers("c");
+        members.database("c");
+    }
+
+    private RaftMember startWithoutPeers(String name) throws IOException {
+        return members.start(members.config(name, List.of(), false));
+    }
+
+    private void introduce() throws IOException {
         members.member("c").host().generations.watch(List.of(members.address("a")));
+    }
+
+    private void awaitListed() {
+        Members.await(
+                "c lists all",
+                () -> FormerCluster.addresses(members.directory("c")).size() == 3);
+    }
+
+    private void awaitDefeat(String name, String why) {
+        Members.await(name + " stops", () -> members.member(name).failure() != null);
+        awaitProblem(name, why);
     }
 
     @Test
     void aRecoveredFollowerNeitherReplacesNorStopsAWorkingMajority() throws IOException {
-        Members.await(
-                "c lists all",
-                () -> FormerCluster.addresses(members.directory("c")).size() == 3);
+        awaitListed();
         members.stop("c");
         MemberFiles.request(members.directory("c"), MemberFiles.Recovery.ALONE);
-        members.start(members.config("c", List.of(), false));
+        startWithoutPeers("c");
         awaitProblem("c", "still works");
         members.database("a").put(bytes("refused"), VALUE);
         assertThrows(IOException.class, () -> FormerCluster.leave(members.directory("c"), null));
 
         splitOff();
+        members.database("c").rotateKey(); // No client's write.
         introduce();
-        awaitProblem("c", "holds 1 entry that the other history lacks");
+        awaitDefeat("c", "this cluster has not taken its place");
         members.database("a").put(bytes("after"), VALUE);
         rejoin("c");
-        assertNull(members.database("c").get(bytes("only on c")));
         members.assertIdentical();
     }
 
+    /** The old members do not know the new address, and the new one has been restarted since the recovery. */
     @Test
-    void twoGenerationsThatHaveBothServedWaitForTheChoice() throws IOException {
+    void aMinorityStopsNobodyAndAReturningMajorityStopsBeforeItServes() throws IOException {
+        awaitListed();
+        members.stop("c");
+        members.database("a").put(bytes("lost by the recovery"), VALUE);
+        long written = members.head("a").timestamp();
         members.close();
-        splitOff();
-        members.start(members.config("a", List.of(), false));
-        members.start(members.config("b", List.of(), false));
+        Members.await("the write is clearly older", () -> Clocks.now(0).time() - written > 5_000_000);
+        recoverElsewhere();
+        members.database("c").put(bytes("only on c"), VALUE);
+        members.stop("c");
+        startWithoutPeers("c");
+
+        RaftMember first = startWithoutPeers("a");
+        Members.await(
+                "c names a",
+                () -> members.member("c").host().state().condition().warning().contains(members.address("a")));
+        members.database("c").put(bytes("beside a minority"), VALUE);
+        assertEquals("", first.host().generations.pauseReason());
+
+        startWithoutPeers("b");
+        Members.await("a stops", () -> {
+            assertThrows(IllegalStateException.class, first::database);
+            return first.failure() != null;
+        });
+        awaitDefeat("b", "has replaced this cluster");
+        awaitProblem("a", "that the other history lacks");
+        members.database("c").put(bytes("after"), VALUE);
+        Members.await(
+                "c is well",
+                () -> members.member("c").host().state().condition().equals(MemberCondition.NONE));
+    }
+
+    @Test
+    void afterALongAbsenceAMemberListensBeforeItServes() throws IOException {
+        members.close();
+        long begun = System.nanoTime();
+        Environment nextWeek =
+                Environment.system().withCalendar(InstantSource.offset(InstantSource.system(), Duration.ofDays(7)));
+        for (String name : List.of("a", "b")) {
+            members.start(members.config(name, List.of(), false, Members.OPTIONS.withEnvironment(nextWeek)));
+        }
+        Members.await("a serves", () -> members.member("a").waitingFor().isEmpty());
+        assertTrue(System.nanoTime() - begun >= GenerationMonitor.LISTEN_NANOS);
+    }
+
+    /** With a clock that is behind, the old side's write has a time before the recovery. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 60})
+    void twoGenerationsThatHaveBothWrittenWaitForTheChoice(int minutesBehind) throws IOException {
+        members.close();
+        Environment ahead = Environment.system()
+                .withCalendar(InstantSource.offset(InstantSource.system(), Duration.ofMinutes(minutesBehind)));
+        Files.deleteIfExists(members.directory("c").resolve(MemberList.FILE_NAME));
+        MemberFiles.request(members.directory("c"), MemberFiles.Recovery.ALONE);
+        members.drawPort("c");
+        members.start(members.config("c", List.of(), false, Members.OPTIONS.withEnvironment(ahead)));
+        members.database("c").put(bytes("only on c"), VALUE);
+        startWithoutPeers("a");
+        startWithoutPeers("b");
         members.database("a").put(bytes("only on a and b"), VALUE);
         introduce();
         for (String name : members.ports.keySet()) {

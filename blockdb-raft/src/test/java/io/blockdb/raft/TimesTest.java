@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.conf.RaftProperties;
@@ -70,6 +71,60 @@ class TimesTest {
             members.assertIdentical();
             assertTrue(
                     members.head("a").timestamp() < system.clock().micros() + HOUR_MICROS / 2, "no block has its time");
+        }
+    }
+
+    /** The clock of a process that ignores a jump of its machine's clock until it is told to accept it. */
+    private static final class JumpingClock implements Environment.Clock {
+        private final AtomicLong ignored = new AtomicLong();
+        private final AtomicLong offset = new AtomicLong();
+
+        @Override
+        public long micros() {
+            return Environment.system().clock().micros() + offset.get();
+        }
+
+        @Override
+        public long jumpMicros() {
+            return ignored.get();
+        }
+
+        @Override
+        public void acceptJump() {
+            offset.addAndGet(ignored.getAndSet(0));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aJumpIsReportedUntilAnotherMemberHasTheNewTime() throws IOException {
+        Environment system = Environment.system();
+        Map<String, JumpingClock> clocks =
+                Map.of("a", new JumpingClock(), "b", new JumpingClock(), "c", new JumpingClock());
+        try (Members members = new Members(root, "a", "b", "c")) {
+            for (String name : clocks.keySet()) {
+                Environment own = new Environment(system.fileSystem(), clocks.get(name), system.randomness());
+                members.start(members.config(name, members.peersOf(name), false, Members.OPTIONS.withEnvironment(own)));
+            }
+            members.awaitSettled();
+            clocks.get("b").ignored.set(HOUR_MICROS);
+            clocks.get("c").ignored.set(HOUR_MICROS);
+            Members.await(
+                    "a reports both jumps",
+                    () -> members.member("a").members().stream()
+                                    .filter(member ->
+                                            member.condition().warning().contains("jumped ahead"))
+                                    .count()
+                            == 2);
+
+            clocks.get("a").offset.set(HOUR_MICROS); // It has run for the hour in which the others were paused.
+            for (RaftMember member : members.running.values()) {
+                Members.await(
+                        "it has the new time, and no warning",
+                        () -> member.host().config.clock().micros()
+                                        > system.clock().micros() + HOUR_MICROS / 2
+                                && member.host().state().condition().warning().isEmpty());
+            }
         }
     }
 

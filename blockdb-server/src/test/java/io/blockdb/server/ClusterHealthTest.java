@@ -21,6 +21,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -236,6 +238,33 @@ class ClusterHealthTest {
         }
     }
 
+    /** No watchdog runs, so only the wrong answers can renew the connections. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    @Tag("full")
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a second loopback address")
+    void swappedAddressesAreReportedAndResolvedAgain(int swapped) throws Exception {
+        try (Machines cluster = new Machines(root, 1, true)) {
+            cluster.settings.put("cluster.watchdog_timeout", "0");
+            cluster.form();
+            Machine first = cluster.members.get(0);
+            Runnable correctNames = Machines.swapAddresses(cluster.members.subList(3 - swapped, 3));
+
+            awaitCause(first, "of node2 answers as node3");
+            await(
+                    () -> first.get("/health/ready"),
+                    ready -> ready.status() == 503 && ready.body().contains("check the name service"));
+
+            correctNames.run();
+            cluster.awaitWhole();
+            for (Machine member : cluster.members) {
+                await(
+                        () -> member.send("POST", "/api/v1/put", "{'key':'k','value':'v'}"),
+                        answer -> answer.succeeded() || answer.status() == 409);
+            }
+        }
+    }
+
     @Test
     @Tag("soak")
     void aServerWithAnotherNumberOfShardsNamesItselfAndTheSetting() throws Exception {
@@ -244,7 +273,7 @@ class ClusterHealthTest {
             cluster.form();
             Map<String, String> settings = new HashMap<>(Machines.SMALL);
             settings.put("cluster.node_id", newcomer.name);
-            settings.put("cluster.join", cluster.members.get(0).address());
+            settings.put("cluster.join", cluster.members.get(0).entry());
             settings.put("cluster.shards", "2");
             newcomer.start(settings);
 

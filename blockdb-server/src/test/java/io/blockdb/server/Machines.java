@@ -106,6 +106,16 @@ final class Machines implements AutoCloseable {
         machine.start(own);
     }
 
+    /** Has all connections to each machine lead to the next one. After the returned step, new connections are right again. */
+    static Runnable swapAddresses(List<Machine> swapped) throws IOException {
+        for (int i = 0; i < swapped.size(); i++) {
+            Cable cable = swapped.get(i).cable();
+            cable.leadTo(swapped.get((i + 1) % swapped.size()).port + Ports.MEMBER_DISTANCE);
+            cable.reset();
+        }
+        return () -> swapped.forEach(each -> each.cable().leadTo(each.port + Ports.MEMBER_DISTANCE));
+    }
+
     void printHealth(String heading) throws InterruptedException {
         System.out.println(heading);
         for (Machine member : members) {

@@ -59,6 +59,9 @@ public record Environment(FileSystem fileSystem, Clock clock, Randomness randomn
             return 0;
         }
 
+        /** Stops ignoring the jump, because another machine has confirmed the new time. */
+        default void acceptJump() {}
+
         /** Why this time may be wrong, so that no value should be erased for its age; null if there is no reason. */
         default @Nullable String doubt() {
             return null;

@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
  *       Linux reports how long it slept.
  *   <li>A jump is applied after 10 minutes if the machine's clock still has the new time. Then it was a correction, or
  *       a virtual machine had been paused. A jump that is undone before that has no effect.
+ *   <li>A member of a cluster applies a jump at once if another member has the new time.
  *   <li>A new process starts with the time of the machine's clock.
  * </ul>
  *
@@ -152,6 +153,18 @@ final class ProcessClock implements Environment.Clock {
     public synchronized long jumpMicros() {
         compared();
         return jumped ? jumpedOffset - offset : 0;
+    }
+
+    @Override
+    public synchronized void acceptJump() {
+        if (jumped) {
+            offset = jumpedOffset;
+            jumped = false;
+            sleptNanos = sleptNanos(sleptNanos);
+            LOG.warn(
+                    "Another member has the new time of this machine's clock, so it is used. It is now {}.",
+                    MessageTimeFormat.instant(compared()));
+        }
     }
 
     @Override

@@ -52,6 +52,19 @@ class ProcessClockTest {
     }
 
     @Test
+    void followsAJumpThatIsAcceptedButNotTheNextOne() {
+        machine.error = HOUR;
+        assertEquals(HOUR, clock.jumpMicros());
+        clock.acceptJump();
+        assertEquals(machine.real + HOUR, clock.micros());
+        assertEquals(0, clock.jumpMicros());
+
+        machine.error = DAY;
+        clock.acceptJump();
+        assertEquals(machine.real + HOUR, clock.micros());
+    }
+
+    @Test
     void waitsAgainWhenTheClockJumpsAgain() {
         machine.error = HOUR;
         assertEquals(machine.real, clock.micros());

@@ -38,11 +38,16 @@ public final class MemberChannels implements AutoCloseable {
 
     private static final int WINDOW = 4 << 20;
     private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Map<String, ManagedChannel> channels;
     private final Map<StreamKey, PipelinedStream> lines = new ConcurrentHashMap<>();
     private final EventLoops loops;
     private final AtomicBoolean closed;
+
+    /** When each address last got a new connection. */
+    private final Map<String, Long> renewedAt;
+
     private final @Nullable SslContext tls;
     private final IntFunction<RecipientId> identities;
     private final int shard;
@@ -58,6 +63,7 @@ public final class MemberChannels implements AutoCloseable {
         this.channels = new ConcurrentHashMap<>();
         this.loops = new EventLoops("blockdb-net-out");
         this.closed = new AtomicBoolean();
+        this.renewedAt = new ConcurrentHashMap<>();
         this.identities = identities;
         this.shard = 0;
     }
@@ -68,16 +74,25 @@ public final class MemberChannels implements AutoCloseable {
         this.channels = shared.channels;
         this.loops = shared.loops;
         this.closed = shared.closed;
+        this.renewedAt = shared.renewedAt;
         this.identities = shared.identities;
         this.shard = shard;
     }
 
-    /** Has later calls to a member use a new connection. Calls in progress go on. */
-    public void reconnect(RaftPeer member) {
-        ManagedChannel channel = channels.get(member.getAddress());
-        if (channel != null) {
-            channel.enterIdle();
+    /**
+     * Has later calls to an address resolve its name again, and use a new connection. Calls in progress go on.
+     *
+     * @return false if nothing was done, because that has happened within the last two seconds
+     */
+    public boolean reconnect(String address) {
+        ManagedChannel channel = channels.get(address);
+        long now = System.nanoTime();
+        if (channel == null
+                || renewedAt.merge(address, now, (last, next) -> next - last < RENEW_NANOS ? last : next) != now) {
+            return false;
         }
+        channel.enterIdle();
+        return true;
     }
 
     /** Explains a failed call if the other server runs, but the two do not accept each other. Otherwise empty. */

@@ -15,29 +15,27 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code raft/GENERATION}: what a {@link GenerationArbiter} remembers over a restart. The first line has the two
- * numbers, and each further line the components of a rival, with spaces between them.
- *
- * @param servedAt when this member last served, in milliseconds since the Unix epoch
+ * The file {@code raft/GENERATION}: what a {@link GenerationArbiter} remembers over a restart. The first line has the generation
+ * and a number that only release 0.2 uses. Each further line has the components of a rival, with spaces between them.
  */
-public record GenerationFile(long generation, long servedAt, List<Rival> rivals) {
+public record GenerationFile(long generation, List<Rival> rivals) {
     public static final String NAME = "GENERATION";
 
     /** @param raft the server's directory for the files of Raft */
     public static GenerationFile read(Path raft) throws IOException {
         Path file = raft.resolve(NAME);
         if (!Files.exists(file)) {
-            return new GenerationFile(-1, 0, List.of());
+            return new GenerationFile(-1, List.of());
         }
         try (Scanner words = new Scanner(file, UTF_8)) {
             long generation = words.nextLong();
-            long servedAt = words.nextLong();
+            words.nextLong();
             List<Rival> rivals = new ArrayList<>();
             while (words.hasNext()) {
                 rivals.add(new Rival(
                         words.nextLong(), words.next(), words.nextLong(), GenerationVerdict.valueOf(words.next())));
             }
-            return new GenerationFile(generation, servedAt, rivals);
+            return new GenerationFile(generation, rivals);
         } catch (NoSuchElementException | IllegalArgumentException e) {
             throw new IOException(file + " is damaged. Delete it; the other members know what it said", e);
         }
@@ -47,17 +45,18 @@ public record GenerationFile(long generation, long servedAt, List<Rival> rivals)
         String text = rivals.stream()
                 .map(rival -> rival.generation() + " " + rival.address() + " " + rival.formedAt() + " "
                         + rival.verdict() + "\n")
-                .collect(Collectors.joining("", generation + " " + servedAt + "\n", ""));
+                .collect(Collectors.joining("", generation + " 0\n", ""));
         DurableFile.replace(raft.resolve(NAME), text.getBytes(UTF_8));
     }
 
-    /** The same after the operator has chosen this generation. Null if it is not disputed, or cannot go on. */
+    /** The same after the operator has chosen this generation. Null if it has not paused, or cannot go on. */
     public @Nullable GenerationFile chosen() {
         List<Rival> decided = rivals.stream()
-                .map(rival ->
-                        rival.verdict() == GenerationVerdict.DISPUTED ? rival.with(GenerationVerdict.CHOSEN) : rival)
+                .map(rival -> rival.verdict().serves() || rival.verdict().isDefeat()
+                        ? rival
+                        : rival.with(GenerationVerdict.CHOSEN))
                 .toList();
         boolean goesOn = decided.stream().allMatch(rival -> rival.verdict().serves()) && !decided.equals(rivals);
-        return goesOn ? new GenerationFile(generation, servedAt, decided) : null;
+        return goesOn ? new GenerationFile(generation, decided) : null;
     }
 }

@@ -7,9 +7,9 @@ package io.blockdb.raft.generations;
 public enum GenerationVerdict {
     /** Nothing speaks against this generation so far. */
     OPEN,
-    /** This member has not served since the other one formed. Other members may have. */
+    /** The ledgers speak against this generation. It pauses until they are compared again. */
     REPLACED,
-    /** Both have served, and the operator must choose. */
+    /** Both have taken writes, and the operator must choose. */
     DISPUTED,
     /** This generation goes on. */
     WON,
@@ -32,8 +32,13 @@ public enum GenerationVerdict {
     }
 
     /** Whether the members may serve. */
-    boolean serves() {
+    public boolean serves() {
         return this == OPEN || this == WON || this == CHOSEN;
+    }
+
+    /** Whether the ledgers have yet to decide. */
+    public boolean isPending() {
+        return this == OPEN || this == REPLACED;
     }
 
     /** Whether the members stop for good. */

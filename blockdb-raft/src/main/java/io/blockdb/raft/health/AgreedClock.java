@@ -101,6 +101,28 @@ public final class AgreedClock implements Environment.Clock {
         return deviation;
     }
 
+    /** What is wrong with this server's clock, and what to do; empty if nothing is. */
+    public String warning() {
+        long jump = own.jumpMicros();
+        return jump == 0
+                ? deviation
+                : "its clock has jumped " + (jump > 0 ? "ahead" : "back") + " by " + MessageTimeFormat.length(jump)
+                        + ", and no other member has the new time. Set the clock. If it is right, restart the server, or"
+                        + " wait 10 minutes";
+    }
+
+    /**
+     * Accepts a jump of this server's clock if another member has the new time. A machine that was paused would otherwise vote
+     * for the time at which it stopped.
+     */
+    public void confirmJump(List<ClockReading> others, long skew) {
+        long jump = own.jumpMicros();
+        long machine = own.micros() + jump;
+        if (jump != 0 && others.stream().anyMatch(other -> other.distance(machine) <= skew)) {
+            own.acceptJump();
+        }
+    }
+
     /**
      * Takes a vote. Nothing changes unless a majority has answered.
      *

@@ -1,139 +1,143 @@
 package io.blockdb.raft.generations;
 
+import static io.blockdb.raft.generations.ClientWrites.NONE;
+import static io.blockdb.raft.generations.ClientWrites.SOME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.blockdb.raft.generations.GenerationReport.Rival;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which generation goes on. The test moves the clocks, and carries the reports. */
+/** Which generation goes on. The test says what the ledgers hold, and carries the reports. */
 class GenerationArbiterTest {
-    private static final long OLD = 1_000_000;
-    private static final long YEAR = 365L * 86_400_000;
+    private static final long OLD = 1_000;
+    private static final long NEW = 2_000;
 
-    private long now = OLD;
-    private final GenerationArbiter a = member(OLD, 0, 0);
-    private final GenerationArbiter b = member(OLD, 0, 0);
+    private final GenerationArbiter older = member(OLD);
+    private final GenerationArbiter newer = member(NEW);
 
-    private GenerationArbiter member(long generation, long servedAt, long clockOffset) {
-        return new GenerationArbiter(
-                new GenerationFile(generation, servedAt, List.of()), "host:1", () -> now + clockOffset, () -> now);
+    private static GenerationArbiter member(long generation) {
+        return new GenerationArbiter(new GenerationFile(generation, List.of()), "host:1");
     }
 
-    private GenerationArbiter form() {
-        return member(now, 0, 0);
-    }
-
-    /** Lets time pass in which only some members serve. */
-    private void pass(int seconds, GenerationArbiter... serving) {
-        for (int i = 0; i < seconds; i++) {
-            now += 1000;
-            Stream.concat(Stream.of(a, b), Stream.of(serving))
-                    .forEach(each -> each.observe(List.of(serving).contains(each)));
-        }
+    @BeforeEach
+    void introduce() {
+        meet(older, newer);
     }
 
     private static void meet(GenerationArbiter one, GenerationArbiter other) {
-        one.hear(other.report());
-        other.hear(one.report());
-        one.hear(other.report());
+        one.hear(other.report(0));
+        other.hear(one.report(0));
+        one.hear(other.report(0));
+    }
+
+    /** Both sides compare the ledgers, and then meet. */
+    private void compare(ClientWrites ofOlder, ClientWrites ofNewer) {
+        older.judge(NEW, ofOlder, ofNewer, older.obstacle() != null);
+        newer.judge(OLD, ofOlder, ofNewer, newer.obstacle() != null);
+        meet(older, newer);
     }
 
     private static void assertVerdicts(String expected, GenerationArbiter... members) {
         assertEquals(
                 expected,
                 Stream.of(members)
-                        .map(each -> each.report().rivals().get(0).verdict().name())
+                        .map(each -> each.verdict(OLD + NEW - each.generation()).name())
                         .collect(Collectors.joining(" ")));
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {0, YEAR})
-    void aServingMajorityGoesOnWhateverTheClockOfTheCopySays(long offset) {
-        pass(10, a, b);
-        GenerationArbiter copy = member(now + offset, 0, offset);
-        pass(100, a, b, copy);
-        meet(a, copy);
-        assertVerdicts("WON LOST", a, copy);
-        assertNull(a.obstacle());
+    @CsvSource({
+        "NONE, SOME, REPLACED OPEN, LOST WON",
+        "UNKNOWN, SOME, REPLACED OPEN, REPLACED OPEN",
+        "SOME, SOME, DISPUTED DISPUTED, DISPUTED DISPUTED",
+        "NONE, NONE, OPEN REPLACED, WON LOST",
+        "UNKNOWN, NONE, OPEN REPLACED, WON LOST",
+        "SOME, NONE, OPEN REPLACED, WON LOST",
+        "NONE, UNKNOWN, OPEN OPEN, OPEN OPEN",
+        "UNKNOWN, UNKNOWN, OPEN OPEN, OPEN OPEN",
+        "SOME, UNKNOWN, OPEN OPEN, OPEN OPEN"
+    })
+    void theLedgersDecide(ClientWrites ofOlder, ClientWrites ofNewer, String atFirst, String atLast) {
+        compare(ofOlder, ofNewer);
+        assertVerdicts(atFirst, older, newer);
+        for (int i = 0; i < GenerationArbiter.WINS_TO_TELL; i++) {
+            compare(ofOlder, ofNewer);
+        }
+        assertVerdicts(atLast, older, newer);
     }
 
     @Test
-    void onlyAMajorityConfirmsThatItWasReplaced() {
-        pass(10, a, b);
-        pass(2);
-        GenerationArbiter next = form();
-        meet(a, next);
-        a.count(List.of(), 3);
-        pass(1, a);
-        assertVerdicts("REPLACED OPEN", a, next);
-        meet(a, b);
-        a.count(List.of(b.report()), 3);
-        meet(a, next);
-        assertVerdicts("LOST WON", a, next);
+    void aWriteThatSlipsInBeforeThePauseStopsBoth() {
+        compare(NONE, SOME);
+        compare(SOME, SOME);
+        assertVerdicts("DISPUTED DISPUTED", older, newer);
     }
 
     @Test
-    void aMemberThatWasCutOffDoesNotStopTheOthers() {
-        pass(10, a, b);
-        pass(60, a);
-        meet(b, form());
-        assertNotNull(b.obstacle());
-        pass(60, a);
-        meet(a, b);
-        assertVerdicts("WON WON", a, b);
+    void aNewerGenerationWhoseFirstWriteSlipsInGoesOn() {
+        compare(NONE, NONE);
+        compare(NONE, SOME);
+        assertVerdicts("REPLACED REPLACED", older, newer);
+        older.judge(NEW, NONE, SOME, true);
+        meet(older, newer);
+        assertVerdicts("LOST WON", older, newer);
+        assertNull(newer.obstacle());
     }
 
     @Test
-    void anElectionAndARollingRestartAreNoBreak() {
-        pass(10, a, b);
-        GenerationArbiter copy = form();
-        GenerationArbiter restarted = member(OLD, now, 0);
-        pass(60, a, restarted);
-        meet(a, restarted);
-        restarted.observe(false);
-        pass(5);
-        meet(restarted, copy);
-        assertVerdicts("OPEN OPEN", restarted, copy);
-        pass(1, restarted);
-        assertVerdicts("WON", restarted);
+    void theWinnerTellsALoserThatDoesNotCompare() {
+        for (int i = 0; i < GenerationArbiter.WINS_TO_TELL; i++) {
+            assertVerdicts("OPEN OPEN", older, newer);
+            newer.judge(OLD, NONE, SOME, false);
+            meet(older, newer);
+        }
+        assertVerdicts("LOST WON", older, newer);
     }
 
-    @Test
-    void aMajorityThatServedAndThenStoppedIsDisputed() {
-        pass(10, a, b);
-        GenerationArbiter next = form();
-        pass(10, a, b);
-        GenerationArbiter restarted = member(OLD, now, 0);
-        pass(60);
-        restarted.hear(next.report());
-        meet(a, next);
-        assertVerdicts("DISPUTED DISPUTED DISPUTED", a, restarted, next);
+    @ParameterizedTest
+    @CsvSource({
+        "REPLACED, OPEN OPEN",
+        "DISPUTED, OPEN OPEN",
+        "WON, OPEN OPEN",
+        "LOST, LOST WON",
+        "CHOSEN, CHOSEN REJECTED"
+    })
+    void whatReleaseZeroTwoConcludesFromItsTimeOfServiceStopsNobody(GenerationVerdict said, String expected) {
+        GenerationReport report =
+                new GenerationReport(OLD, "host:2", 0, 0, List.of(new Rival(NEW, "host:1", NEW, said)));
+        older.hear(report);
+        newer.hear(report);
+        assertVerdicts(expected, older, newer);
     }
 
-    @Test
-    void aMajorityThatReturnedUnnoticedWaitsForTheChoice(@TempDir Path raft) throws IOException {
-        pass(10, a, b);
-        pass(60);
-        GenerationArbiter next = form();
-        pass(60, a, b, next);
-        meet(a, next);
-        assertVerdicts("DISPUTED DISPUTED", a, next);
-
-        new GenerationFile(OLD, now, a.report().rivals()).write(raft);
+    @ParameterizedTest
+    @CsvSource({"SOME", "UNKNOWN"})
+    void theOperatorChoosesOnOneMemberOfASideThatHasPaused(ClientWrites ofOlder, @TempDir Path raft)
+            throws IOException {
+        compare(ofOlder, SOME);
+        new GenerationFile(OLD, older.report(0).rivals()).write(raft);
         GenerationFile choice = Objects.requireNonNull(GenerationFile.read(raft).chosen());
-        GenerationArbiter chosen = new GenerationArbiter(choice, "host:1", () -> now, () -> now);
-        meet(chosen, b);
-        meet(b, next);
-        assertVerdicts("CHOSEN REJECTED", b, next);
+
+        meet(new GenerationArbiter(choice, "host:2"), older);
+        meet(older, newer);
+        assertVerdicts("CHOSEN REJECTED", older, newer);
+    }
+
+    @Test
+    void theFileOfReleaseZeroTwoIsRead(@TempDir Path raft) throws IOException {
+        Files.writeString(raft.resolve(GenerationFile.NAME), "1000 1234\n2000 host:1 2001 DISPUTED\n");
+        assertVerdicts("DISPUTED", new GenerationArbiter(GenerationFile.read(raft), "host:2"));
     }
 }

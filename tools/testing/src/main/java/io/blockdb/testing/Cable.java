@@ -21,6 +21,7 @@ public final class Cable implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private final Set<Socket> stranded = ConcurrentHashMap.newKeySet();
+    private volatile int target;
     private volatile CompletableFuture<?> connected = CompletableFuture.completedFuture(null);
 
     /** Listens on the same port of {@link #HOST}. */
@@ -30,12 +31,13 @@ public final class Cable implements AutoCloseable {
 
     /** Listens on another address. */
     public Cable(InetSocketAddress address, int port) throws IOException {
+        target = port;
         listener = new ServerSocket();
         listener.bind(address);
         Future<?> unused = threads.submit(() -> {
             for (; ; ) {
                 Socket caller = listener.accept();
-                Future<?> unusedConnection = threads.submit(() -> connect(caller, port));
+                Future<?> unusedConnection = threads.submit(() -> connect(caller, target));
             }
         });
     }
@@ -81,13 +83,23 @@ public final class Cable implements AutoCloseable {
         stranded.addAll(open);
     }
 
+    /** Leads new connections to another port, as a name does that gets another address. Open connections stay. */
+    public void leadTo(int port) {
+        target = port;
+    }
+
+    /** Ends the connections that are open now. */
+    public void reset() throws IOException {
+        for (Socket socket : open) {
+            socket.close();
+        }
+    }
+
     @Override
     public void close() throws IOException {
         mend();
         listener.close();
         threads.shutdownNow();
-        for (Socket socket : open) {
-            socket.close();
-        }
+        reset();
     }
 }

@@ -1,0 +1,37 @@
+package io.blockdb.raft.generations;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.EntryLeaf;
+import java.util.Set;
+
+/** Whether a part of a ledger has a write of a client. What the members write by themselves does not count. */
+public enum ClientWrites {
+    NONE,
+    /** None was found, but a shard has no majority that could tell. */
+    UNKNOWN,
+    SOME;
+
+    private static final Set<TableName> UPKEEP = Set.of(SystemTables.KEYS, SystemTables.FORMAT, SystemTables.STATE);
+
+    /** Whether a block has such a write. */
+    public static boolean areIn(LedgerBlock block) throws CorruptionException {
+        boolean ofClient = false;
+        for (int i = 0; i < block.entryCount(); i++) {
+            EntryLeaf leaf = block.leaf(i);
+            // A batch of erasures by age ends with its progress.
+            ofClient = !leaf.isOf(SystemTables.SWEEPS) && (ofClient || !UPKEEP.contains(leaf.table()));
+            if (ofClient && !leaf.joined()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** What two parts have together. */
+    public ClientWrites and(ClientWrites other) {
+        return compareTo(other) >= 0 ? this : other;
+    }
+}

@@ -82,9 +82,9 @@ class DiffCommandTest {
             assertEquals("""
                     changed back
                     @@ changed 2025-04-02T10:00:00Z by bob, entry 9
-                    @@ changed 2025-04-02T10:00:00Z by eve, entry 11
                     -n: 1
                     +n: 9.50
+                    @@ changed 2025-04-02T10:00:00Z by eve, entry 11
                     -n: 9.50
                     +n: 1
 
@@ -174,5 +174,56 @@ class DiffCommandTest {
             }
         }
         assertTrue(run(2, "diff --from 1.4.02025").err().contains("'1.4.2025' is a cut"));
+    }
+
+    @Test
+    void eachStepShowsWhatItHasDone() {
+        for (String value : List.of("{\"n\":90000}", "{\"n\":101}", "", "{\"n\":5}", "{\"n\":1,\"to\":\"Ann\"}")) {
+            run(value.isEmpty() ? "delete -t books same" : "put -t books same " + value);
+        }
+        for (String mode : List.of("", " --verified", " --proved")) {
+            assertEquals(
+                    "changed same|@@ changed|-n: 1|+n: 90000|-to: \"Ann\"|@@ changed|-n: 90000|+n: 101|@@ deleted|-{\"n\":101}"
+                            + "|@@ added|+{\"n\":5}|@@ changed|-n: 5|+n: 1|+to: \"Ann\"||1 changed|",
+                    run("diff -t books --from 2025-06-01" + mode)
+                            .out()
+                            .replaceAll("(@@ \\w+) .*", "$1")
+                            .replace('\n', '|'));
+            String hot = run("diff -t books --from 2025-03-31 --prefix hot" + mode)
+                    .out()
+                    .replaceAll(" 2025.*", "");
+            assertTrue(hot.startsWith("""
+                    changed hot
+                    @@ 2 earlier events, which 'history' shows
+                    -{"n":1,"to":"Ann"}
+                    @@ changed
+                    +{"n":2}
+                    @@ changed
+                    -n: 2
+                    +n: 3
+                    """), hot);
+        }
+    }
+
+    @Test
+    void whatTheFilterCouldNotCompareIsNoAllClear() {
+        run("put -t books text {\"n\":\"12480.00\"}");
+        run("put -t books text {\"n\":\"10480.00\"}");
+        run("put -t books same {\"to\":\"Bo\"}");
+        for (String mode : List.of("", " --verified", " --proved")) {
+            String diff = "diff -t books --from 2025-06-01" + mode + " --where ";
+            CliHarness.Result texts = run(1, diff + "n>1000");
+            assertTrue(texts.out().contains("there may be more") && !texts.err().contains("✓"), texts.err());
+            assertTrue(texts.err().contains("n has another type or form in 2 values, such as 'text'"), texts.err());
+            assertTrue(run(1, diff + "too=1").err().contains("has the field too (did you mean to?)"));
+            assertTrue(run(1, diff + "n>1000 --count -o json")
+                    .out()
+                    .contains("\"gaps\":[{\"field\":\"n\",\"missing\":1,\"unreadable\":2}]"));
+            assertTrue(run(diff + "n:number>1000").out().endsWith("there may be more\n"));
+            // The record without the field was changed, not added.
+            CliHarness.Result whole = run(diff + "n:number>1000 --kind added --count");
+            assertEquals("1 added\n", whole.out());
+            assertEquals(!mode.isEmpty(), whole.err().contains("✓"));
+        }
     }
 }

@@ -121,6 +121,13 @@ class RemoteDiffTest {
                 diff.forEach(change -> kinds.add(change.kind()));
                 assertEquals(List.of(RecordChange.Kind.EXPIRED, RecordChange.Kind.EXPIRED), kinds);
                 assertEquals(new BigDecimal(4), diff.totals("n").sums().get(0).before());
+                assertEquals(
+                        2,
+                        client.diff(null, AsOf.NOW, DiffQuery.of(BOOKS).where("n = 'x'"))
+                                .totals("")
+                                .gaps()
+                                .get(0)
+                                .unreadable());
                 assertEquals(0, client.count(Scan.of("books").at(height)));
                 assertEquals(2, client.count(Scan.of("books").withSinceExpired().at(height)));
                 assertEquals(2, client.count(Find.in("books").withSinceExpired().at(height)));

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The changes between two moments, in the order of their keys. They are not proved. Pages are fetched as they are needed, so
- * an iterator can throw {@link BlockDbClientException}s too.
+ * an iterator can throw {@link BlockDbClientException}s too. A list lacks the records whose values its conditions could not
+ * compare, and {@link #totals} reports these.
  *
  * <p>Threading: any thread; an iterator belongs to one.
  */
@@ -38,7 +39,7 @@ public final class Diff implements Iterable<RecordChange> {
     }
 
     /**
-     * Lets the server count the records.
+     * Lets the server count the records. The totals also have the {@linkplain DiffTotals#gaps gaps} of the conditions.
      *
      * @param fields those to add up before and after, separated by commas; empty for none
      */

@@ -42,7 +42,9 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
         /** A proof of state shows what was written, and the server says what was erased. */
         ERASURES("Not proved: that no further value was erased."),
         /** A moment was given as a height, and its time decides what had expired. */
-        EXPIRY("Not proved: the time of the block, which decides what had expired.");
+        EXPIRY("Not proved: the time of the block, which decides what had expired."),
+        /** A field of the conditions was missing or of another type in some values, or the server does not say so. */
+        GAPS("Not proved: what the conditions would say about the values that they could not compare.");
 
         private final String sentence;
 

@@ -5,6 +5,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.RecordChange;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.DatedCut;
 import java.io.IOException;
 import java.util.Arrays;
@@ -25,7 +26,16 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to) 
     }
 
     private DiffPage ask(int shard, DiffQuery query) throws IOException {
-        return router.read(shard, source -> source.diff(from, to, query));
+        return router.read(shard, source -> ask(source, query));
+    }
+
+    DiffPage ask(Source source, DiffQuery query) throws IOException {
+        try {
+            return source.diffWithGaps(from, to, query);
+        } catch (NotServedException e) {
+            // The member may be of a release that counts no gaps.
+            return source.diff(from, to, query).page(query.where().isBlank() ? 0 : -1);
+        }
     }
 
     /** The page ends where the first shard has stopped. */
@@ -45,7 +55,7 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to) 
                 .toList();
         return new DiffPage(
                 changes,
-                DiffTotals.NONE,
+                pages.stream().map(DiffPage::totals).reduce(DiffTotals.NONE, DiffTotals::plus),
                 next,
                 pages.stream().mapToLong(DiffPage::examined).sum());
     }

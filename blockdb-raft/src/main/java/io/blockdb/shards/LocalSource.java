@@ -396,7 +396,12 @@ record LocalSource(LocalParticipant replica) implements Source {
     }
 
     @Override
-    public DiffPage diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
+    public BasicDiff diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
+        return BasicDiff.of(diffWithGaps(from, to, query));
+    }
+
+    @Override
+    public DiffPage diffWithGaps(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
         return snapshot(to.cut())
                 .diff(from == null ? DiffBound.BEGINNING : bound(from, query), bound(to, query), query);
     }

@@ -4,9 +4,11 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.HistoryPage;
 import io.blockdb.db.Query;
+import io.blockdb.db.RecordChange;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Snapshot;
 import io.blockdb.service.Cut;
@@ -94,6 +96,29 @@ interface Source {
         }
     }
 
+    /** {@link DiffTotals} without gaps. */
+    record BasicTotals(List<Long> counts, List<DiffTotals.Sum> sums, List<String> currencies) {}
+
+    /** A {@link DiffPage} without gaps. */
+    record BasicDiff(List<RecordChange> changes, BasicTotals totals, byte @Nullable [] next, long examined) {
+        static BasicDiff of(DiffPage page) {
+            DiffTotals all = page.totals();
+            return new BasicDiff(
+                    page.changes(),
+                    new BasicTotals(all.counts(), all.sums(), all.currencies()),
+                    page.next(),
+                    page.examined());
+        }
+
+        DiffPage page(long compared) {
+            return new DiffPage(
+                    changes,
+                    new DiffTotals(totals.counts, totals.sums, totals.currencies, compared, List.of()),
+                    next,
+                    examined);
+        }
+    }
+
     /**
      * The newest block, or the last one that is not later than a time.
      *
@@ -141,7 +166,10 @@ interface Source {
     CrossShardSearch.Answer inquireAsOf(ExtendedQuery inquiry, byte @Nullable [] after, DatedCut at) throws IOException;
 
     /** A page of changes, without large values. */
-    DiffPage diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
+    DiffPage diffWithGaps(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
+
+    /** As {@link #diffWithGaps}, between members of which one does not know that. */
+    BasicDiff diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
 
     DueCount countDue(TableName table, long seconds) throws IOException;
 }

@@ -109,6 +109,19 @@ final class DiffModel {
         return all;
     }
 
+    /** The values that conditions are compared with. */
+    List<Stored> compared(Mark from, Mark to, DiffQuery query) {
+        List<Stored> values = new ArrayList<>();
+        for (Expected row : between(from, to, query.where(""), 0)) {
+            Stream.ofNullable(row.before).forEach(values::add);
+            log.subList(from.events, to.events).stream()
+                    .filter(event ->
+                            event.value.key.equals(row.key) && (event.kind == Kind.ADDED || event.kind == Kind.CHANGED))
+                    .forEach(event -> values.add(event.value));
+        }
+        return values;
+    }
+
     private static Kind kind(List<Happening> events, Stored before, Stored after) {
         Kind kind = Kind.ERASED;
         for (Happening event : events) {

@@ -207,9 +207,12 @@ class DiffModelTest {
             next = page.next();
         } while (next != null);
         assertIterableEquals(expected.stream().map(Expected::line).toList(), found, asked);
+        DiffTotals totals = end.diff(from.point(), query.totals("n")).page().totals();
+        List<Stored> compared = query.where().isEmpty() ? List.of() : model.compared(from, to, query);
+        assertEquals(totals(expected).withGaps(compared.size(), totals.gaps()), totals, asked);
         assertEquals(
-                totals(expected),
-                end.diff(from.point(), query.totals("n")).page().totals(),
+                compared.stream().filter(value -> !model.isReadable(value)).count(),
+                totals.gaps().stream().mapToLong(gap -> gap.missing()).sum(),
                 asked);
     }
 

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.DiffPage;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
 import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
@@ -15,6 +18,7 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DatedCut;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -145,6 +149,20 @@ final class ListingsTest extends WithThreeShards {
                 result, CrossShardSearch.ask(older, query, null, cut, () -> {}).result());
         assertThrows(
                 NotServedException.class, () -> CrossShardSearch.groups(older, query.sum("n"), cut, null, () -> {}));
+    }
+
+    @Test
+    void aMemberThatCountsNoGapsListsChangesAndSaysSo() throws IOException {
+        Source older = Calls.proxy(Source.class, (proxy, method, arguments) -> {
+            if (!method.getName().equals("diff")) {
+                throw new NotServedException("the member does not serve " + method.getName());
+            }
+            return Source.BasicDiff.of(new DiffPage(List.of(), DiffTotals.NONE, null, 9));
+        });
+        CrossShardDiff diff = new CrossShardDiff(null, null, new DatedCut(shards.reads.cut(), 0));
+        assertEquals(DiffTotals.NONE, diff.ask(older, DiffQuery.of(TABLE)).totals());
+        DiffTotals unknown = diff.ask(older, DiffQuery.of(TABLE).where("n > 1")).totals();
+        assertEquals(-1, DiffTotals.NONE.withGaps(5, List.of()).plus(unknown).compared());
     }
 
     @Test

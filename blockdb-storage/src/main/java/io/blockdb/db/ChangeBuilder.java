@@ -124,7 +124,8 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
             previous = revision;
         }
         before = inPeriod ? null : revision;
-        meetsConditions = meetsConditions || revision.matches();
+        // Each value is compared, so that the gaps do not depend on their order.
+        meetsConditions |= !query.where().isBlank() && revision.matches();
     }
 
     private void noteNewer(Kind ofPut) throws IOException {
@@ -153,6 +154,11 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
     public boolean end() throws IOException {
         noteNewer(Kind.ADDED);
         return hasWantedEvent && meetsConditions;
+    }
+
+    /** Whether the record has an event of the query's kinds and authors, after {@link #end}. */
+    boolean hasWantedEvent() {
+        return hasWantedEvent;
     }
 
     /** The net effect, after {@link #end}. */

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * next one.
  *
  * @param changes in the order of their keys; none if totals were asked for
- * @param totals of this page, if they were asked for
+ * @param totals of this page, if they were asked for. It always has the {@linkplain DiffTotals#gaps gaps}. Those of a list
+ *     may also count records of the next page
  * @param next for {@link DiffQuery#after}; null if this is the last page
  * @param examined how many entries of the ledger and the index were read
  */

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.db.find.FieldGapCollector;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.Collections;
@@ -14,8 +15,12 @@ import java.util.stream.Stream;
  * @param counts how many records there are of each {@link RecordChange#kind}, in the order of the constants
  * @param sums one for each field that was asked for
  * @param currencies the first five of the alphabet that the added values name. With several, a sum may have added euros to dollars
+ * @param compared how many values were compared with the conditions: all that the records with a wanted event had in the period.
+ *     It is -1 if a server or a member of an older release does not report its gaps
+ * @param gaps the fields of the conditions that could not be read in some of these values, so that records may be missing
  */
-public record DiffTotals(List<Long> counts, List<Sum> sums, List<String> currencies) {
+public record DiffTotals(
+        List<Long> counts, List<Sum> sums, List<String> currencies, long compared, List<Hits.Gap> gaps) {
     private static final int CURRENCIES_MAX = 5;
 
     /** The totals of no records. */
@@ -26,6 +31,16 @@ public record DiffTotals(List<Long> counts, List<Sum> sums, List<String> currenc
     public DiffTotals {
         currencies =
                 currencies.stream().distinct().sorted().limit(CURRENCIES_MAX).toList();
+    }
+
+    /** Totals without conditions. */
+    public DiffTotals(List<Long> counts, List<Sum> sums, List<String> currencies) {
+        this(counts, sums, currencies, 0, List.of());
+    }
+
+    /** These totals with other gaps. */
+    public DiffTotals withGaps(long values, List<Hits.Gap> found) {
+        return new DiffTotals(counts, sums, currencies, values, found);
     }
 
     /**
@@ -56,6 +71,12 @@ public record DiffTotals(List<Long> counts, List<Sum> sums, List<String> currenc
                         .map(kind -> count(kind) + other.count(kind))
                         .toList(),
                 List.copyOf(all.values()),
-                Stream.concat(currencies.stream(), other.currencies.stream()).toList());
+                Stream.concat(currencies.stream(), other.currencies.stream()).toList(),
+                Math.min(compared, other.compared) < 0 ? -1 : compared + other.compared,
+                FieldGapCollector.merged(List.of(asSearch(), other.asSearch())));
+    }
+
+    private Hits asSearch() {
+        return new Hits(List.of(), 0, true, compared, null, gaps, List.of());
     }
 }

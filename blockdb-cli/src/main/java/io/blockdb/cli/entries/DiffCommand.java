@@ -12,10 +12,13 @@ import io.blockdb.cli.proofs.CheckedDiff;
 import io.blockdb.client.AsOf;
 import io.blockdb.client.Verdict;
 import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
+import io.blockdb.db.Revision;
 import io.blockdb.service.DiffResult;
+import io.blockdb.service.Entry;
 import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.ReadPoint;
@@ -24,8 +27,10 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -40,6 +45,7 @@ import picocli.CommandLine.Option;
             "",
             "A moment is the height of a block, a time, or the end of a date in UTC. So --from 2026-03-31 shows",
             "what has happened after March. A record that was changed and changed back is listed too.",
+            "Exit code 1: --where met a value of another type, or a field that no value has.",
             "",
             "Examples:",
             "  blockdb-cli diff --table payments --from 2026-03-31",
@@ -48,6 +54,8 @@ import picocli.CommandLine.Option;
             "  blockdb-cli diff --table payments --prefix 2026-03/ --from 2026-03-31 --proved"
         })
 public final class DiffCommand extends BaseCommand {
+    private static final long STEPS_BYTES_MAX = 16 << 20;
+
     @Mixin
     private TableOption table;
 
@@ -153,37 +161,84 @@ public final class DiffCommand extends BaseCommand {
         SingleShardGuard.note(db, query.table(), messages());
         Moment end = db.read(AtOption.asOf(to).point());
         ReadPoint start = first == null ? null : first.point();
+        DiffTotals totals = pages(
+                end, start, query, (change, names) -> printer.add(change, names, between(end, change, printer)::get));
+        if (query.output() != DiffQuery.Content.TOTALS && !totals.gaps().isEmpty()) {
+            // The pages of a list may count a value twice.
+            DiffTotals exact = pages(end, start, query.totals(""), (change, names) -> {});
+            totals = totals.withGaps(exact.compared(), exact.gaps());
+        }
+        if (!printer.end(totals)) {
+            UnknownTable.note(db, query.table(), messages());
+        }
+        return exitCode(totals);
+    }
+
+    private interface ChangeHandler {
+        void accept(RecordChange change, Map<String, String> names) throws IOException;
+    }
+
+    private DiffTotals pages(Moment end, @Nullable ReadPoint first, DiffQuery query, ChangeHandler changes)
+            throws IOException {
+        DiffTotals totals = DiffTotals.NONE;
+        ReadPoint start = first;
         byte[] next = null;
         do {
             session().cancellation().check();
             DiffResult result = end.diff(start, query.limit(Query.LIMIT_MAX).after(next));
             for (RecordChange change : result.page().changes()) {
-                printer.add(change, result.names());
+                changes.accept(change, result.names());
             }
-            printer.add(result.page().totals());
+            totals = totals.plus(result.page().totals());
             start = result.start();
             next = result.page().next();
         } while (next != null);
-        if (!printer.end()) {
-            UnknownTable.note(db, query.table(), messages());
+        return totals;
+    }
+
+    /** The values that the printer needs and the change lacks, by their sequences. */
+    private Map<Long, RecordChange.Value> between(Moment end, RecordChange change, DiffPrinter printer)
+            throws IOException {
+        Map<Long, RecordChange.Value> values = new HashMap<>();
+        OptionalLong first = printer.firstLackingValue(change);
+        // An auditor who may read no value may read no history either.
+        if (first.isPresent() && change.values().stream().anyMatch(value -> value.bytes() != null)) {
+            for (Entry entry : end.history(
+                            table.toRead(), change.key(), first.getAsLong(), RecordChange.EVENTS_MAX, STEPS_BYTES_MAX)
+                    .revisions()) {
+                Revision read = entry.revision();
+                values.put(
+                        read.sequence(),
+                        new RecordChange.Value(
+                                read.sequence(), -1, 0, "", read.expiresAt(), read.erasureSequence(), 0, read.value()));
+            }
         }
-        return ExitCode.DONE;
+        return values;
+    }
+
+    /** A field that some records lack is usual. One that cannot be compared, or that none has, makes the answer worthless. */
+    private static int exitCode(DiffTotals totals) {
+        return totals.compared() < 0 || totals.gaps().stream().anyMatch(gap -> gap.unknown() || gap.unreadable() > 0)
+                ? ExitCode.NO
+                : ExitCode.DONE;
     }
 
     private int check(@Nullable AsOf start, DiffQuery query, DiffPrinter printer) throws IOException {
-        Verdict verdict = checked.run(session(), database(), start, AtOption.asOf(to), query, change -> {
-            try {
-                session().cancellation().check();
-                printer.add(change, Map.of());
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
+        CheckedDiff.Result result =
+                checked.run(session(), database(), start, AtOption.asOf(to), query, (change, values) -> {
+                    try {
+                        session().cancellation().check();
+                        printer.add(change, Map.of(), values);
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                });
+        Verdict verdict = result.verdict();
         if (!query.sum().isEmpty() && verdict.unproved().contains(Verdict.Caveat.WITHHELD_VALUES)) {
             throw new IOException("the server withholds values and proves no erasure of them, so no sum is proved");
         }
-        printer.end();
+        printer.end(result.gaps());
         checked.printSummary(session(), query, verdict);
-        return ExitCode.DONE;
+        return exitCode(result.gaps());
     }
 }

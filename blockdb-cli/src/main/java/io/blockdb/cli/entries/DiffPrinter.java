@@ -23,6 +23,10 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +57,6 @@ final class DiffPrinter {
     /** Null if the output is for people, or has only totals. */
     private final @Nullable Rows rows;
 
-    private DiffTotals counted = DiffTotals.NONE;
-
     DiffPrinter(CliSession session, OutputFormat format, DiffQuery query) {
         this.session = session;
         this.format = format;
@@ -65,13 +67,27 @@ final class DiffPrinter {
                 : Rows.of(format, session, COLUMNS);
     }
 
-    /** Takes the totals of records that are not listed. */
-    void add(DiffTotals totals) {
-        counted = counted.plus(totals);
+    /** The sequence of the first value that the steps of a change need, and that it does not have. */
+    OptionalLong firstLackingValue(RecordChange change) {
+        return change.events().stream()
+                .filter(event ->
+                        rows == null && showsValues() && (event.kind() == Kind.ADDED || event.kind() == Kind.CHANGED))
+                .mapToLong(Event::sequence)
+                .filter(sequence -> known(change, sequence).isEmpty())
+                .min();
     }
 
-    /** @param names of authors, by their ids */
-    void add(RecordChange change, Map<String, String> names) throws IOException {
+    private static Optional<Value> known(RecordChange change, long sequence) {
+        return change.values().stream()
+                .filter(value -> value.sequence() == sequence)
+                .findAny();
+    }
+
+    /**
+     * @param names of authors, by their ids
+     * @param others the further values of the record by their sequences, as far as they can be read
+     */
+    void add(RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> others) throws IOException {
         listed.add(change);
         if (rows != null) {
             rows.add(
@@ -86,7 +102,7 @@ final class DiffPrinter {
                     events(change, names),
                     change.eventCount());
         } else if (query.output() != DiffQuery.Content.TOTALS) {
-            print(change, names);
+            print(change, names, others);
         }
     }
 
@@ -152,32 +168,48 @@ final class DiffPrinter {
                 + event.sequence();
     }
 
-    private void print(RecordChange change, Map<String, String> names) throws IOException {
+    private void print(RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> others)
+            throws IOException {
         Output out = session.out();
         out.line(session.style().strong(change.kind() + " " + Text.shown(change.key())));
-        if (change.eventCount() > change.events().size()) {
-            out.line("@@ "
-                    + CountFormat.format(change.eventCount() - change.events().size(), "earlier event"));
+        Value current = change.before();
+        long earlier = change.eventCount() - change.events().size();
+        if (earlier > 0) {
+            out.line("@@ " + CountFormat.format(earlier, "earlier event") + ", which 'history' shows");
+            lines("", showsValues() ? text(current) : null, null);
+            current = null;
         }
         for (Event event : change.events()) {
             out.line("@@ " + Text.printable(sentence(event, names)));
-        }
-        if (showsValues()) {
-            // Without the value in between, a record that was changed back, or added and deleted, would show nothing.
-            if (change.previous() != null) {
-                compare(change.before(), change.previous());
+            if (showsValues()) {
+                current = step(
+                        event,
+                        current,
+                        () -> known(change, event.sequence()).orElseGet(() -> others.apply(event.sequence())));
             }
-            compare(change.previous() != null ? change.previous() : change.before(), change.after());
         }
         out.line("");
     }
 
+    /** Prints what an event has done, and returns the value after it. An unknown value is null, so the next one is shown whole. */
+    private @Nullable Value step(Event event, @Nullable Value before, Supplier<@Nullable Value> written)
+            throws IOException {
+        if (event.kind() == Kind.ERASED) {
+            session.out().line(" (erased)");
+            return before;
+        }
+        boolean writes = event.kind() == Kind.ADDED || event.kind() == Kind.CHANGED;
+        Value after = writes ? written.get() : null;
+        compare(before, after);
+        if (writes && after == null) {
+            lines("", null, "(not shown: see 'history')");
+        }
+        return after;
+    }
+
     private void compare(@Nullable Value before, @Nullable Value after) throws IOException {
         List<FieldChange> fields = FieldChange.between(bytes(before), bytes(after));
-        if (before != null
-                && after != null
-                && (before.sequence() == after.sequence()
-                        || (before.bytes() != null && Arrays.equals(before.bytes(), after.bytes())))) {
+        if (before != null && after != null && before.bytes() != null && Arrays.equals(before.bytes(), after.bytes())) {
             session.out().line(" " + text(after));
         } else if (fields == null || fields.isEmpty()) {
             lines("", text(before), text(after));
@@ -208,8 +240,12 @@ final class DiffPrinter {
         }
     }
 
-    /** Completes the output. Returns whether anything has changed. */
-    boolean end() throws IOException {
+    /**
+     * Completes the output. Returns whether anything has changed.
+     *
+     * @param counted the gaps, and the totals of the records that were not listed
+     */
+    boolean end(DiffTotals counted) throws IOException {
         DiffTotals totals = counted.plus(listed.build());
         String counts = Stream.of(Kind.values())
                 .filter(kind -> totals.count(kind) > 0)
@@ -221,11 +257,13 @@ final class DiffPrinter {
             printRow(totals);
         } else {
             session.out()
-                    .line(
-                            counts.isEmpty()
+                    .line((counts.isEmpty()
                                     ? "No changes in table "
                                             + Text.printable(query.table().toString())
-                                    : counts);
+                                    : counts)
+                            + (totals.compared() < 0 || !totals.gaps().isEmpty()
+                                    ? " among the values that --where could compare; there may be more"
+                                    : ""));
             for (DiffTotals.Sum sum : totals.sums()) {
                 session.out()
                         .line("sum(" + Text.printable(sum.field()) + "): "
@@ -244,19 +282,46 @@ final class DiffPrinter {
                     .warning("the sums may mix the currencies " + Text.printable(String.join(", ", totals.currencies()))
                             + ": choose one with --where");
         }
+        if (totals.compared() < 0) {
+            session.messages()
+                    .warning("the server does not say which values --where could not compare: upgrade the server");
+        }
+        for (Hits.Gap gap : totals.gaps()) {
+            GapWarnings.warn(
+                    session.messages(),
+                    gap,
+                    gap.unknown() ? "value of a changed record" : null,
+                    count -> CountFormat.format(count, "value"));
+        }
         return !counts.isEmpty();
     }
 
     private void printRow(DiffTotals totals) throws IOException {
-        Map<String, Object> cells = new LinkedHashMap<>();
+        Map<String, @Nullable Object> cells = new LinkedHashMap<>();
         List.of(Kind.values()).forEach(kind -> cells.put(kind.toString(), totals.count(kind)));
         for (DiffTotals.Sum sum : totals.sums()) {
             cells.put("before(" + sum.field() + ")", new Hits.Json(sum.before().toPlainString()));
             cells.put("after(" + sum.field() + ")", new Hits.Json(sum.after().toPlainString()));
             cells.put("unreadable(" + sum.field() + ")", sum.unreadable());
         }
-        List<Column> columns =
-                cells.keySet().stream().map(name -> Column.number(name, "")).toList();
+        if (!query.where().isBlank() && format != OutputFormat.CSV) {
+            cells.put(
+                    "gaps",
+                    totals.compared() < 0
+                            ? null
+                            : totals.gaps().stream()
+                                    .map(gap -> object(
+                                            "field",
+                                            gap.field(),
+                                            "missing",
+                                            gap.missing(),
+                                            "unreadable",
+                                            gap.unreadable()))
+                                    .toList());
+        }
+        List<Column> columns = cells.keySet().stream()
+                .map(name -> name.equals("gaps") ? new Column(name, "", Column.Kind.OBJECT) : Column.number(name, ""))
+                .toList();
         try (Rows row = format == OutputFormat.CSV
                 ? Rows.of(format, session, columns)
                 : Rows.object(session.out(), columns, false)) {

@@ -12,6 +12,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Warns of the entries in which a search could not read a field, and of sums that mix currencies.
@@ -81,25 +83,34 @@ final class GapWarnings {
         currencies.forEach((field, values) -> messages.warning("a sum mixes currencies, because " + field
                 + " has values such as " + String.join(", ", values) + "; add that field to --group-by"));
         for (Gap gap : gaps.values()) {
-            if (unknown.getOrDefault(gap.field(), 0) == pages) {
-                messages.warning((whole ? "no entry" : "no entry that was read") + " has the field " + gap.field()
-                        + (gap.nearest() == null ? "" : " (did you mean " + gap.nearest() + "?)"));
-                continue;
-            }
-            String example = ", such as '" + gap.key() + "'";
-            if (gap.unreadable() > 0) {
-                messages.warning(gap.field() + " has another type or form in " + entries(gap.unreadable()) + example
-                        + " with " + gap.value() + hint(gap));
-            }
-            if (gap.missing() > 0) {
-                messages.warning(gap.field() + " is missing in " + entries(gap.missing())
-                        + (gap.unreadable() > 0 ? "" : example));
-            }
+            boolean nowhere = unknown.getOrDefault(gap.field(), 0) == pages;
+            warn(
+                    messages,
+                    gap,
+                    !nowhere ? null : whole ? "entry" : "entry that was read",
+                    count -> (whole ? "" : "at least ") + CountFormat.format(count, "entry"));
         }
     }
 
-    private String entries(long count) {
-        return (whole ? "" : "at least ") + CountFormat.format(count, "entry");
+    /**
+     * @param none null, unless none of these things has the field
+     * @param counted words for a number of them
+     */
+    static void warn(ErrorOutput messages, Gap gap, @Nullable String none, LongFunction<String> counted) {
+        if (none != null) {
+            messages.warning("no " + none + " has the field " + gap.field()
+                    + (gap.nearest() == null ? "" : " (did you mean " + gap.nearest() + "?)"));
+            return;
+        }
+        String example = ", such as '" + gap.key() + "'";
+        if (gap.unreadable() > 0) {
+            messages.warning(gap.field() + " has another type or form in " + counted.apply(gap.unreadable()) + example
+                    + " with " + gap.value() + hint(gap));
+        }
+        if (gap.missing() > 0) {
+            messages.warning(gap.field() + " is missing in " + counted.apply(gap.missing())
+                    + (gap.unreadable() > 0 ? "" : example));
+        }
     }
 
     private static String hint(Gap gap) {

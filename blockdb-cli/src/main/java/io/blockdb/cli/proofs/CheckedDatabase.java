@@ -210,6 +210,11 @@ final class CheckedDatabase {
         ErrorOutput messages = session.messages();
         session.out().flush();
         messages.line(messages.style().good("✓") + " " + sentence);
+        printGrounds(messages, verdict);
+    }
+
+    /** Says who has signed, and what is not proved. */
+    static void printGrounds(ErrorOutput messages, Verdict verdict) {
         verdict.keys().forEach(key -> messages.line("  Signed by: " + key));
         verdict.unproved().forEach(caveat -> messages.line("  " + caveat.sentence()));
     }

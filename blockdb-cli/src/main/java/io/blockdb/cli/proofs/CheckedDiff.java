@@ -10,6 +10,7 @@ import io.blockdb.client.RefusedException;
 import io.blockdb.client.Verdict;
 import io.blockdb.client.trust.DiffRead;
 import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
 import io.blockdb.db.RecordChange;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.text.Text;
@@ -17,7 +18,9 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -44,20 +47,27 @@ public final class CheckedDiff {
         return ProvedOptions.asked(verified, proved, verifierKeys);
     }
 
-    /** Hands on each checked record. */
-    public Verdict run(
+    /**
+     * What a read has found besides the records.
+     *
+     * @param gaps what the conditions could not compare
+     */
+    public record Result(Verdict verdict, DiffTotals gaps) {}
+
+    /** Hands on each checked record, with a way to its checked values by their sequences. */
+    public Result run(
             CliSession session,
             DatabaseProvider source,
             @Nullable AsOf from,
             AsOf to,
             DiffQuery query,
-            Consumer<RecordChange> changes)
+            BiConsumer<RecordChange, LongFunction<RecordChange.@Nullable Value>> records)
             throws IOException {
         if (source instanceof TransactionDatabaseProvider) {
             throw TransactionDatabase.refused();
         }
         List<VerifierKey> keys = TrustedKeys.parse("--verifier-key", verifierKeys);
-        CheckedDatabase.Work<Verdict> work = (db, cannotSign) -> {
+        CheckedDatabase.Work<Result> work = (db, cannotSign) -> {
             CheckedDatabase checked = new CheckedDatabase(session, db, keys, cannotSign);
             if (proved) {
                 ProvedRead.prepare(session, db, query.table());
@@ -66,9 +76,11 @@ public final class CheckedDiff {
             }
             DiffRead read = new DiffRead(
                     checked.trusted(), from, to, query, session.clock().instant());
+            Consumer<RecordChange> changes =
+                    change -> records.accept(change, sequence -> read.value(change.key(), sequence));
             Verdict verdict = proved ? read.proved(changes) : read.verified(changes);
             checked.remember();
-            return verdict;
+            return new Result(verdict, read.gaps());
         };
         try {
             return proved ? source.signing(db -> work.with(db, null)) : CheckedDatabase.reading(source, work);
@@ -85,11 +97,14 @@ public final class CheckedDiff {
         String by = query.authors().isEmpty()
                 ? ""
                 : " with the author id '" + query.authors().get(0) + "'";
-        CheckedDatabase.print(
-                session,
-                (proved ? "These are all such changes" : "Receipts verify these changes") + " of table "
-                        + Text.printable(query.table() + by) + ", as it is "
-                        + StateRows.when(List.copyOf(verdict.heights().values()), -1),
-                verdict);
+        String what = " of table " + Text.printable(query.table() + by) + ", as it is "
+                + StateRows.when(List.copyOf(verdict.heights().values()), -1);
+        if (verdict.unproved().contains(Verdict.Caveat.GAPS)) {
+            session.messages().line("The list may lack changes" + what + ": --where could not compare all values");
+            CheckedDatabase.printGrounds(session.messages(), verdict);
+        } else {
+            CheckedDatabase.print(
+                    session, (proved ? "These are all such changes" : "Receipts verify these changes") + what, verdict);
+        }
     }
 }

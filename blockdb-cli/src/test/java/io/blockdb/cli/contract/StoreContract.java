@@ -15,6 +15,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.FieldChange;
+import io.blockdb.db.Hits;
 import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
@@ -224,6 +225,27 @@ public abstract class StoreContract {
                 List.of(new DiffTotals.Sum("n", new BigDecimal(3), new BigDecimal(7), 0)),
                 now.diff(from, query.totals("n")).page().totals().sums());
         assertFails(ErrorCode.INVALID, () -> read(from).diff(ReadPoint.NOW, query));
+    }
+
+    @Test
+    void theChangesHaveTheGapsOfASearch() throws IOException {
+        TableName table = filled();
+        write(new WriteBatch()
+                .put(table, bytes("text"), bytes("{\"n\":\"7\"}"))
+                .put(table, bytes("none"), bytes("{}")));
+        Moment now = read(ReadPoint.NOW);
+        for (String where : List.of("n > 5", "m = 1", "n:number > 5 or n is empty")) {
+            List<Hits.Gap> found = now.find(Query.of(table).where(where).counting(), EntryDetail.KEY, () -> {})
+                    .gaps();
+            DiffQuery query = DiffQuery.of(table).where(where);
+            for (DiffQuery asked : List.of(query, query.totals(""))) {
+                List<Hits.Gap> gaps = now.diff(null, asked).page().totals().gaps();
+                assertEquals(1, gaps.size());
+                assertEquals(
+                        found.toString().replaceAll("key=[^,]*", ""),
+                        gaps.toString().replaceAll("key=[^,]*", ""));
+            }
+        }
     }
 
     @Test

@@ -11,12 +11,12 @@ import io.blockdb.client.UnprovedException;
 import io.blockdb.client.Verdict;
 import io.blockdb.client.Verdict.Caveat;
 import io.blockdb.db.ChangeBuilder;
+import io.blockdb.db.ChangeFilter;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
 import io.blockdb.db.KeyRange;
-import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
-import io.blockdb.db.Revision;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.ProvedRevision;
@@ -47,9 +47,10 @@ import org.jspecify.annotations.Nullable;
 public final class DiffRead {
     private final TrustedDatabase trusted;
     private final DiffQuery query;
-    private final Query conditions;
+    private final ChangeFilter conditions;
     private final Findings findings;
     private final Instant now;
+    private DiffTotals gaps = DiffTotals.NONE;
 
     /** Null if the period begins before the first block. */
     private final @Nullable ReadMoment from;
@@ -71,7 +72,7 @@ public final class DiffRead {
         AsOf start = first == null ? AsOf.time(Instant.EPOCH) : first;
         this.trusted = trusted;
         this.query = query;
-        this.conditions = Query.of(query.table()).where(query.where());
+        this.conditions = new ChangeFilter(query, done -> {});
         this.findings = new Findings(trusted);
         this.now = now;
         trusted.learnBlocksOfParts();
@@ -127,7 +128,9 @@ public final class DiffRead {
         return from == null ? entry.timestamp() <= fromTime : from.includes(entry);
     }
 
-    private void hints(DiffQuery asked, Consumer<RecordChange> hints) {
+    /** Returns the gaps that the source reports. */
+    private DiffTotals hints(DiffQuery asked, Consumer<RecordChange> hints) {
+        DiffTotals reported = DiffTotals.NONE;
         ReadPoint start = from == null ? null : ReadPoint.NOW.dated(from.cut(), Math.max(0, fromTime));
         byte[] next = null;
         byte[] previous = new byte[0];
@@ -146,8 +149,10 @@ public final class DiffRead {
                 previous = hint.key();
                 hints.accept(hint);
             }
+            reported = reported.plus(page.totals());
             next = page.next();
         } while (next != null);
+        return reported;
     }
 
     /** No receipt has a name, so the list would be empty. */
@@ -170,14 +175,31 @@ public final class DiffRead {
     public Verdict verified(Consumer<RecordChange> changes) {
         findings.leavesOpen(Caveat.NEWEST);
         findings.leavesOpen(Caveat.COMPLETENESS);
-        hints(query, hint -> {
+        gaps = hints(query, hint -> {
             RecordChange change = derive(hint.key(), sequences(hint), true);
             if (change == null) {
                 throw unproved(hint.key(), "its receipts show no such change");
             }
             changes.accept(change);
         });
+        return verdict();
+    }
+
+    private Verdict verdict() {
+        if (gaps.compared() < 0 || !gaps.gaps().isEmpty()) {
+            findings.leavesOpen(Caveat.GAPS);
+        }
         return findings.verdict();
+    }
+
+    /** After the read, what the conditions could not compare. Only {@link #proved} counts that itself. */
+    public DiffTotals gaps() {
+        return gaps;
+    }
+
+    /** The value of a revision, from its receipt. */
+    public RecordChange.Value value(byte[] key, long sequence) {
+        return revision(key, sequence).value();
     }
 
     private NavigableSet<Long> sequences(RecordChange hint) {
@@ -215,7 +237,8 @@ public final class DiffRead {
                         .ifPresent(changes);
             }
         });
-        return findings.verdict();
+        gaps = conditions.gaps();
+        return verdict();
     }
 
     private void readState(StateQuestion question, Consumer<ProvedRevision> revisions) {
@@ -260,7 +283,7 @@ public final class DiffRead {
                                             RecordChange.Kind.ERASED, sequence, erasure.timestamp(), erasure.author()));
                 }
             }
-            return change.end() ? change.build(key) : null;
+            return conditions.end(change) ? change.build(key) : null;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -286,7 +309,7 @@ public final class DiffRead {
     }
 
     private record ReceiptRevision(
-            ProvedEntry entry, int length, @Nullable ProvedEntry erasure, Query conditions)
+            ProvedEntry entry, int length, @Nullable ProvedEntry erasure, ChangeFilter conditions)
             implements ChangeBuilder.LazyRevision {
         @Override
         public long sequence() {
@@ -306,17 +329,7 @@ public final class DiffRead {
         /** A withheld value must not hide a record. */
         @Override
         public boolean matches() {
-            return entry.value() == null
-                    ? erasure == null
-                    : conditions.match(new Revision(
-                                    entry.table(),
-                                    entry.key(),
-                                    sequence(),
-                                    Revision.State.PRESENT,
-                                    entry.value(),
-                                    0,
-                                    -1))
-                            != null;
+            return (entry.value() == null && erasure == null) || conditions.matches(entry.key(), entry.value());
         }
 
         /** The event does not keep the value in memory. */

@@ -57,14 +57,15 @@ public final class DiffCalls {
         for (String author : query.authors()) {
             request = request.with("author", author);
         }
-        return request.reading(answer -> new DiffCalls().result(answer, cursor, totals));
+        return request.reading(answer ->
+                new DiffCalls().result(answer, cursor, totals, !query.where().isBlank()));
     }
 
     private static @Nullable String unlessEmpty(String text) {
         return text.isEmpty() ? null : text;
     }
 
-    private DiffResult result(ResponseFields answer, byte @Nullable [] cursor, boolean totals)
+    private DiffResult result(ResponseFields answer, byte @Nullable [] cursor, boolean totals, boolean filtered)
             throws IOException, MalformedException {
         byte[] next = answer.has("cursor") ? answer.text("cursor").getBytes(UTF_8) : null;
         if (next != null && Arrays.equals(next, cursor)) {
@@ -72,7 +73,10 @@ public final class DiffCalls {
         }
         DiffPage page = new DiffPage(
                 answer.objects("changes", this::change),
-                totals ? totals(answer.object("totals")) : DiffTotals.NONE,
+                (totals ? totals(answer.object("totals")) : DiffTotals.NONE)
+                        .withGaps(
+                                filtered ? answer.number("compared", -1) : 0,
+                                answer.objectsIfAny("gaps", PagedQuery.Page::gap)),
                 next,
                 answer.count("examined"));
         return new DiffResult(

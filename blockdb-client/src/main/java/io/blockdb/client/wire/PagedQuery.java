@@ -75,7 +75,7 @@ public final class PagedQuery {
             return new Hits.Group(group.count("count"), group.object("values").exact(), new byte[0], currencies);
         }
 
-        private static Hits.Gap gap(ResponseFields gap) throws IOException {
+        static Hits.Gap gap(ResponseFields gap) throws IOException {
             return new Hits.Gap(
                     gap.text("field"),
                     gap.count("missing"),

@@ -102,6 +102,13 @@ record DiffMethod(RequestLimits requests) {
             DiffResponse.Builder answer = DiffResponse.newBuilder()
                     .setSince(Objects.toString(result.from(), ""))
                     .setAt(result.to().toString());
+            DiffTotals filtered = query.output() == DiffQuery.Content.TOTALS
+                    ? totals
+                    : result.page().totals();
+            if (!query.where().isBlank() && filtered.compared() >= 0) {
+                answer.setCompared(filtered.compared());
+                filtered.gaps().forEach(gap -> answer.addGaps(FindMethod.gap(gap)));
+            }
             long bytes = 0;
             for (RecordChange change : result.page().changes()) {
                 ChangedRecord shown = record(change, result.names());

@@ -39,6 +39,16 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
     /** The values that a page of a search may hold. */
     private static final int KEPT_BYTES = 1 << 20;
 
+    static Gap gap(Hits.Gap gap) {
+        return Gap.newBuilder()
+                .setField(gap.field())
+                .setMissing(gap.missing())
+                .setUnreadable(gap.unreadable())
+                .setKey(Objects.requireNonNullElse(gap.key(), ""))
+                .setNearest(Objects.requireNonNullElse(gap.nearest(), ""))
+                .build();
+    }
+
     List<GrpcMethod> methods() {
         return List.of(GrpcMethod.streaming(
                 GrpcMethod.named("Find"), GrpcMethod.Access.READ, FindRequest.parser(), this::find));
@@ -176,13 +186,7 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
             if (query.isCounting() || query.isGrouped()) {
                 answer.setCount(found.count());
             }
-            found.gaps()
-                    .forEach(gap -> answer.addGaps(Gap.newBuilder()
-                            .setField(gap.field())
-                            .setMissing(gap.missing())
-                            .setUnreadable(gap.unreadable())
-                            .setKey(Objects.requireNonNullElse(gap.key(), ""))
-                            .setNearest(Objects.requireNonNullElse(gap.nearest(), ""))));
+            found.gaps().forEach(gap -> answer.addGaps(gap(gap)));
         }
 
         private Hit hit(SearchResultPage.Hit hit) throws IOException {

@@ -211,6 +211,9 @@ abstract class GrpcContract extends GrpcTablesContract {
         assertEquals(ChangeKind.CHANGE_KIND_ADDED, changes.get(5).getKind());
         assertEquals(5, totals.getCountsOrThrow("changed"));
         assertEquals("2.5", totals.getSums(0).getAfter());
+        DiffResponse texts = client.call(diff.setWhere("n = 'x'"), DiffResponse.parser());
+        assertEquals(
+                List.of(10L, 10L), List.of(texts.getCompared(), texts.getGaps(0).getUnreadable()));
     }
 
     @Test

@@ -4,14 +4,13 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.db.ChangeBuilder;
+import io.blockdb.db.ChangeFilter;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.KeyRange;
-import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.TotalsBuilder;
-import io.blockdb.db.find.QueryMatcher;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.state.BlockInfoCache;
@@ -54,7 +53,7 @@ public final class DiffExecution {
     private final DiffBound from;
     private final DiffBound to;
     private final Span period;
-    private final QueryMatcher conditions;
+    private final ChangeFilter conditions;
     private final TotalsBuilder totals;
     private final List<RecordChange> changes = new ArrayList<>();
 
@@ -77,8 +76,7 @@ public final class DiffExecution {
         this.from = from;
         this.to = to;
         this.period = new Span(from.entries(), to.end());
-        this.conditions =
-                new QueryMatcher(Query.of(query.table()).where(query.where()).criteria(), done -> extraWork += done);
+        this.conditions = new ChangeFilter(query, done -> extraWork += done);
         this.totals = new TotalsBuilder(query.sum());
     }
 
@@ -91,7 +89,7 @@ public final class DiffExecution {
             mayHaveErasures = state.index().hasEntries(SystemTables.ERASURES);
             index.seek(start, Long.MAX_VALUE);
             byte[] next = fill(index);
-            return new DiffPage(changes, totals.build(), next, examined);
+            return new DiffPage(changes, totals.build().plus(conditions.gaps()), next, examined);
         }
     }
 
@@ -233,7 +231,7 @@ public final class DiffExecution {
             seek(index, key, -1);
         }
         extraWork += WORK_OF_LOOKUP;
-        if (change.end()) {
+        if (conditions.end(change)) {
             add(key, change);
         }
     }
@@ -291,7 +289,7 @@ public final class DiffExecution {
 
         @Override
         public boolean matches() throws IOException {
-            return conditions.place(read()) != null;
+            return conditions.matches(key, read());
         }
 
         /** @param entry the one that has the time and the author */

@@ -46,10 +46,15 @@ public final class FieldGapCollector {
     /** So many unknown fields get the nearest name. */
     private static final int SUGGESTED_MAX = 8;
 
-    private final List<Count> counts;
+    private List<Count> counts;
     private final List<byte[]> samples = new ArrayList<>();
     private long sampleBytes;
     private long entries;
+
+    /** The state at the last {@link #settle}. */
+    private List<Count> settled;
+
+    private long settledEntries;
 
     /** The counts of one use of a field. */
     private static final class Count {
@@ -73,10 +78,32 @@ public final class FieldGapCollector {
         Count(Field field) {
             this.field = field;
         }
+
+        Count copy() {
+            Count copy = new Count(field);
+            copy.known = known;
+            copy.missing = missing;
+            copy.unreadable = unreadable;
+            copy.key = key;
+            copy.value = value;
+            return copy;
+        }
     }
 
     FieldGapCollector(List<Field> fields) {
         this.counts = fields.stream().map(Count::new).toList();
+        this.settled = fields.stream().map(Count::new).toList();
+    }
+
+    /** Keeps or forgets the entries that were counted since the last call. Returns how many are kept in all. */
+    long settle(boolean keep) {
+        if (entries != settledEntries) {
+            settled = keep ? counts : settled;
+            settledEntries = keep ? entries : settledEntries;
+            counts = settled.stream().map(Count::copy).toList();
+            entries = settledEntries;
+        }
+        return entries;
     }
 
     /** Begins an entry, or forgets what was seen of it. */

@@ -239,6 +239,11 @@ public final class QueryMatcher {
         gapCollector.count(key, json, summed ? fields.size() : uses.size());
     }
 
+    /** Keeps or forgets the gaps that were recorded since the last call. Returns of how many values they are kept in all. */
+    public long settleGaps(boolean keep) {
+        return gapCollector.settle(keep);
+    }
+
     /** Adds the value of the last {@link #place} to its group, if the query has groups. */
     public void total() {
         if (aggregator != null) {

@@ -19,6 +19,10 @@ public record DiffJson(JsonGenerator json, DiffQuery query, DiffResult result, J
         moment("from", result.from());
         moment("to", result.to());
         json.writeNumberField("examined", result.page().examined());
+        if (!query.where().isBlank() && result.page().totals().compared() >= 0) {
+            json.writeNumberField("compared", result.page().totals().compared());
+            SearchResultJson.gaps(json, result.page().totals().gaps());
+        }
         if (query.output() == DiffQuery.Content.TOTALS) {
             totals(result.page().totals());
         }

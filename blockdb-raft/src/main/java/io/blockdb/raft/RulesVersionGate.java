@@ -154,6 +154,7 @@ final class RulesVersionGate {
                     .mapToObj(batch::salt)
                     .toList();
             former.add(new Batch(batch.author(), batch.operations(), salts, batch.requestId(), conditions)
+                    .checked(batch.ruleCheck())
                     .byFormerRules());
         }
         return former;

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -113,8 +114,11 @@ final class PartitionedBatch {
     RefusedException refusal(Map<Integer, RefusedException> byShard) {
         RefusedException first = Collections.min(byShard.values(), Comparator.comparing(RefusedException::reason));
         List<Integer> numbers = new ArrayList<>();
+        // These messages name a table or a part of a rule, and must fit each operation.
+        boolean specific = first.reason() == Reason.RULE_VIOLATED || first.reason() == Reason.NO_SUCH_TABLE;
         byShard.forEach((shard, refused) -> {
-            if (refused.reason() == first.reason()) {
+            if (refused.reason() == first.reason()
+                    && (!specific || Objects.equals(refused.getMessage(), first.getMessage()))) {
                 int[] ofShard = IntStream.range(0, order.size())
                         .filter(i -> order.get(i).equals(shard))
                         .toArray();

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and changes tables, indexes, retention rules and holds in all shards, each by one transaction whose home is shard 0.
+ * Creates and changes tables, indexes, rules and holds in all shards, each by one transaction whose home is shard 0.
  *
  * <p>Threading: any thread. Calls block.
  */
@@ -29,6 +29,7 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     private static final TableName INDEXES = TableName.of("_indexes");
     private static final TableName RETENTION = TableName.of("_retention");
     private static final TableName HOLDS = TableName.of("_holds");
+    private static final TableName RULES = TableName.of("_rules");
 
     /** As {@code Store.define}. Returns the entries in shard 0, once all shards have theirs. */
     Commit change(List<Operation> definitions, String author) throws IOException {
@@ -99,6 +100,9 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         if (definition instanceof Operation.SetProved set) {
             return set.table();
         }
+        if (definition instanceof Operation.SetRule set) {
+            return set.table();
+        }
         if (definition instanceof Operation.SetRetention set) {
             return set.table();
         }
@@ -155,6 +159,12 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         }
         if (operation instanceof Operation.SetProved set) {
             return existing(StateRoot.TABLE, set.table().toString());
+        }
+        if (operation instanceof Operation.SetRule set) {
+            return existing(RULES, set.table().toString());
+        }
+        if (operation instanceof Operation.SetImplicitTables) {
+            return existing(RULES, "_implicit");
         }
         if (operation instanceof Operation.SetRetention set) {
             return existing(RETENTION, set.table().toString());

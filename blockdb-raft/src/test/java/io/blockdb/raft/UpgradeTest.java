@@ -11,6 +11,8 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.raft.calls.MemberRefusedException;
@@ -25,6 +27,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Conditions see rights and erasures once all members are known to be upgraded, and not before. */
@@ -73,7 +76,7 @@ class UpgradeTest {
         byte[] said = info.encode();
         ByteWriter state = new ByteWriter(64);
         WireCodec.write(state, MemberInfo.ServerState.class, info.server());
-        int end = state.toBytes().length + 2 + String.join(" ", info.upgraded()).length();
+        int end = state.toBytes().length + 3 + (String.join(" ", info.upgraded()) + info.policy()).length();
         return MemberInfo.decode("test", Arrays.copyOf(said, said.length - end));
     }
 
@@ -121,6 +124,44 @@ class UpgradeTest {
             outdated.assertWrittenBy(members.database("a"));
             members.assertIdentical();
         }
+    }
+
+    @Test
+    @Tag("full")
+    void aRuleWaitsForAllMembersAndThenBindsEach() throws IOException {
+        try (Members members = Members.formed(root)) {
+            members.makeLeader("a");
+            RaftMember a = members.member("a");
+            a.database().createTable(PEOPLE, TablePolicy.VERSIONED, true);
+            MemberInfo older = asOlder(members.member("c").info());
+            members.stop("c");
+            a.host().recordPeer(older);
+            assertRefused(Reason.OLDER_MEMBER, () -> a.database().setRule(PEOPLE, "n > 0", ""));
+            assertRefused(Reason.OLDER_MEMBER, () -> a.database().setImplicitTables(false, ""));
+
+            members.start("c");
+            awaitOpen(members, "a");
+            for (int n = 1; n <= 3; n++) {
+                a.database().setRule(PEOPLE, "n = " + n, "");
+                assertBound(members.database(List.of("a", "b", "c").get(n - 1)), n);
+            }
+            // A member that doubts the others proposes its batches in another form.
+            members.stop("c");
+            a.host().recordPeer(older);
+            assertBound(a.database(), 3);
+            members.start("c");
+            members.assertIdentical();
+        }
+    }
+
+    private static void assertBound(BlockDb db, int n) throws IOException {
+        WriteBatch conditional = new WriteBatch().expectAbsent(PEOPLE, bytes("none"));
+        db.write(conditional.put(PEOPLE, bytes("good"), bytes("{\"n\":" + n + "}")));
+        assertRefused(Reason.RULE_VIOLATED, () -> db.write(conditional.put(PEOPLE, bytes("bad"), bytes("{}"))));
+    }
+
+    private static void assertRefused(Reason reason, Executable write) {
+        assertEquals(reason, assertThrows(RefusedException.class, write).reason());
     }
 
     private static void awaitOpen(Members members, String... names) {

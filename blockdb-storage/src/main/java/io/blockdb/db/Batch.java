@@ -62,6 +62,19 @@ public final class Batch {
     private @Nullable BlockEntry @Nullable [] prepared;
     private final long blockBytes;
     private boolean formerRules;
+    private RuleCheck ruleCheck = RuleCheck.NONE;
+
+    /**
+     * What the proposer of a batch has found when it compared the values with the rules of their tables. Replicas take
+     * its word, so they decide alike even if their releases read a rule differently.
+     *
+     * @param entries it knew the rules in this many entries of the ledger
+     * @param violations the numbers of the puts whose values fail
+     */
+    public record RuleCheck(long entries, List<Integer> violations) {
+        /** The proposer knew no rule of any table of the batch. */
+        public static final RuleCheck NONE = new RuleCheck(0, List.of());
+    }
 
     /** Creates a batch without conditions. As {@link #Batch(String, List, List, byte[], List)}. */
     public Batch(String author, List<Operation> operations, List<byte[]> salts, byte @Nullable [] requestId) {
@@ -158,6 +171,17 @@ public final class Batch {
     /** Whether {@link #byFormerRules} was called. */
     public boolean hasFormerRules() {
         return formerRules;
+    }
+
+    /** Records how the values were checked. */
+    public Batch checked(RuleCheck check) {
+        ruleCheck = check;
+        return this;
+    }
+
+    /** How the values were checked. */
+    public RuleCheck ruleCheck() {
+        return ruleCheck;
     }
 
     public byte[] authorUtf8() {

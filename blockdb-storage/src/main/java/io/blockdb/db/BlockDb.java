@@ -261,6 +261,27 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
+     * Sets what a table requires of the values that are written from now on. Any other value is refused with {@link
+     * RefusedException.Reason#RULE_VIOLATED}. Setting the same rule again writes nothing.
+     *
+     * @param condition as in {@link Query#where}, such as {@code amount >= 0}; empty for no rule. A comparison must hold
+     *     for every element of an array, and fails if its field is missing
+     * @throws IllegalArgumentException if the condition cannot be read
+     * @throws RefusedException if the table does not exist
+     */
+    public Commit setRule(TableName table, String condition, String author) throws IOException {
+        return ifOpen().writePath.define(List.of(new Operation.SetRule(table, condition)), author);
+    }
+
+    /**
+     * Sets whether a table that was not created takes writes, as it does at first. If not, they are refused with {@link
+     * RefusedException.Reason#NO_SUCH_TABLE}, also if it has entries. The table {@code default} always takes them.
+     */
+    public Commit setImplicitTables(boolean allowed, String author) throws IOException {
+        return ifOpen().writePath.define(List.of(new Operation.SetImplicitTables(allowed)), author);
+    }
+
+    /**
      * Declares an index, which makes searches for these fields fast. It is built in the background; {@link
      * #buildIndexes} waits for that. Declaring it again with the same fields writes nothing.
      *

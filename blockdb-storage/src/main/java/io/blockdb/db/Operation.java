@@ -186,6 +186,22 @@ public sealed interface Operation {
     /** Switches the proofs of state of a table on or off. */
     record SetProved(TableName table, boolean proved) implements Operation {}
 
+    /**
+     * Sets what a table requires of the values that are written from now on.
+     *
+     * @param condition as in a search, at most 4,096 bytes of UTF-8; empty for nothing. Only the proposer parses it
+     */
+    record SetRule(TableName table, String condition) implements Operation {
+        /** @throws IllegalArgumentException if the condition is too long or not valid Unicode */
+        public SetRule {
+            condition = condition.strip();
+            SystemTables.checkText("the rule", condition);
+        }
+    }
+
+    /** Sets whether a table that was not created takes writes. */
+    record SetImplicitTables(boolean allowed) implements Operation {}
+
     /** Records the root of a proved table. */
     record AddRoot(TableName table, StateRoot root) implements Operation {}
 

@@ -26,9 +26,9 @@ public class RefusedException extends RuntimeException {
         KEY_TWICE,
         /** The table exists with other properties, or had entries before it was created. */
         TABLE_CONFLICT,
-        /** The table does not exist. */
+        /** The table does not exist, or was not created while implicit tables are off. */
         NO_SUCH_TABLE,
-        /** The table became erasable after the batch was prepared. Propose the batch again with salts. */
+        /** The table became erasable, or got another rule, after the batch was prepared. Prepare it again. */
         TABLE_CHANGED,
         /** The request id was already used for another batch. */
         REQUEST_CONFLICT,
@@ -65,7 +65,9 @@ public class RefusedException extends RuntimeException {
         /** No hold of this name stands. */
         NO_SUCH_HOLD,
         /** The change needs a level of the rules that a member of the cluster is not known to have. */
-        OLDER_MEMBER
+        OLDER_MEMBER,
+        /** A value does not meet the rule of its table. The message names the part that it fails. */
+        RULE_VIOLATED
     }
 
     private final Reason reason;

@@ -10,6 +10,7 @@ import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.RulesTable;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.TransactionsTable;
 import io.blockdb.db.state.KeyCursor;
@@ -115,6 +116,12 @@ public final class ShardLedger {
     /** The properties of a table, whether it was created or not. */
     public TableInfo table(TableName name) {
         return state.catalog().of(name);
+    }
+
+    /** What a table requires of its values; empty for nothing. */
+    public String rule(TableName table) throws IOException {
+        return RulesTable.condition(
+                state.level() < RulesTable.LEVEL ? null : views.now().get(SystemTables.RULES, RulesTable.key(table)));
     }
 
     /**

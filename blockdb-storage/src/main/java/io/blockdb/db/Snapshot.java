@@ -6,14 +6,18 @@ import io.blockdb.db.diff.DiffBound;
 import io.blockdb.db.diff.DiffExecution;
 import io.blockdb.db.diff.LargeValues;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.RulesTable;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.QueryExecution;
+import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.db.state.ReadViewFactory;
 import io.blockdb.db.state.RetentionReader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -159,6 +163,22 @@ public final class Snapshot {
     /** The retention rule of a table; {@link RetentionRule#NONE} if it has none. */
     public RetentionRule retention(TableName table) throws IOException {
         return RetentionReader.rule(view, table);
+    }
+
+    /** What the database requires of new writes. */
+    public TableRules rules() throws IOException {
+        Map<TableName, String> conditions = new HashMap<>();
+        try (KeyCursor cursor = view.cursor(SystemTables.RULES, KeyRange.all())) {
+            while (cursor.next()) {
+                if (!Arrays.equals(cursor.key(), RulesTable.IMPLICIT)) {
+                    conditions.put(
+                            TableName.of(new String(cursor.key(), StandardCharsets.UTF_8)),
+                            RulesTable.condition(cursor.value()));
+                }
+            }
+        }
+        conditions.values().removeIf(String::isEmpty);
+        return new TableRules(RulesTable.allowsImplicit(view.get(SystemTables.RULES, RulesTable.IMPLICIT)), conditions);
     }
 
     /** Whether a table gives proofs of state. */

@@ -102,7 +102,7 @@ public enum ErrorCode {
             return switch (refused.reason()) {
                 case DUPLICATE_KEY -> DUPLICATE_KEY;
                 case LOCKED -> LOCKED;
-                case KEY_TWICE, EXPIRED, INVALID, NOT_VERSIONED -> INVALID;
+                case KEY_TWICE, EXPIRED, INVALID, NOT_VERSIONED, RULE_VIOLATED -> INVALID;
                 case KEY_ABSENT, NO_SUCH_TABLE, NO_SUCH_INDEX, NO_SUCH_HOLD, NO_SUCH_PRINCIPAL -> NOT_FOUND;
                 default -> CONFLICT;
             };

@@ -15,6 +15,7 @@ final class Ask {
     private final List<Condition> conditions = new ArrayList<>();
     private String author = "";
     private boolean formerRules;
+    private Batch.RuleCheck check = Batch.RuleCheck.NONE;
     private byte @Nullable [] requestId;
 
     static byte[] bytes(String text) {
@@ -97,8 +98,14 @@ final class Ask {
         return this;
     }
 
+    /** Its values meet the rules in so many entries. */
+    Ask checked(long entries) {
+        check = new Batch.RuleCheck(entries, List.of());
+        return this;
+    }
+
     Batch batch() {
-        Batch batch = new Batch(author, operations, salts, requestId, conditions);
+        Batch batch = new Batch(author, operations, salts, requestId, conditions).checked(check);
         return formerRules ? batch.byFormerRules() : batch;
     }
 }

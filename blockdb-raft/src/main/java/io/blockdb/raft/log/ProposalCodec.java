@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The type 27 has no fields, and counts as a condition. A batch without it is decided {@link Batch#byFormerRules by the former
- * rules}, as it was when older releases proposed it.
+ * rules}, as it was when older releases proposed it. The type 35 counts as a condition too, and has a {@link
+ * Batch.RuleCheck}: varint entries | varint violations | a varint for each.
  *
  * <p>A text and an array of bytes begin with their length as a varint. Members of different releases read each other's entries, so
  * a type never changes; a new one gets the next number. A member that does not know a type stops there until it is
@@ -78,6 +79,9 @@ public final class ProposalCodec {
     private static final int SET_PROVED = 32;
     private static final int ADD_ROOT = 33;
     private static final int SET_IDENTITY = 34;
+    private static final int RULE_CHECK = 35;
+    private static final int SET_RULE = 36;
+    private static final int SET_IMPLICIT_TABLES = 37;
 
     private ProposalCodec() {}
 
@@ -93,9 +97,17 @@ public final class ProposalCodec {
             }
             List<Operation> operations = batch.operations();
             boolean marked = !batch.hasFormerRules() && dependsOnRules(batch);
-            out.varint((marked ? 1 : 0) + batch.conditions().size() + operations.size());
+            Batch.RuleCheck check = batch.ruleCheck();
+            boolean checked = !check.equals(Batch.RuleCheck.NONE);
+            out.varint((marked ? 1 : 0) + (checked ? 1 : 0) + batch.conditions().size() + operations.size());
             if (marked) {
                 out.u8(CURRENT_RULES);
+            }
+            if (checked) {
+                out.u8(RULE_CHECK)
+                        .varint(check.entries())
+                        .varint(check.violations().size());
+                check.violations().forEach(out::varint);
             }
             for (Condition condition : batch.conditions()) {
                 write(out, condition);
@@ -158,6 +170,10 @@ public final class ProposalCodec {
             out.u8(alter.erasable() ? 1 : 0);
         } else if (operation instanceof Operation.SetProved set) {
             out.u8(SET_PROVED).text(set.table().toString()).u8(set.proved() ? 1 : 0);
+        } else if (operation instanceof Operation.SetRule set) {
+            out.u8(SET_RULE).text(set.table().toString()).text(set.condition());
+        } else if (operation instanceof Operation.SetImplicitTables set) {
+            out.u8(SET_IMPLICIT_TABLES).u8(set.allowed() ? 1 : 0);
         } else if (operation instanceof Operation.AddRoot add) {
             out.u8(ADD_ROOT).text(add.table().toString()).sized(add.root().encode());
         } else if (operation instanceof Operation.AddKey add) {
@@ -301,10 +317,13 @@ public final class ProposalCodec {
         List<byte[]> salts = new ArrayList<>(count);
         List<Condition> conditions = new ArrayList<>(0);
         boolean marked = false;
+        Batch.RuleCheck check = Batch.RuleCheck.NONE;
         for (int i = 0; i < count; i++) {
             int type = in.u8();
             if (type == CURRENT_RULES) {
                 marked = true;
+            } else if (type == RULE_CHECK) {
+                check = new Batch.RuleCheck(in.varint(), numbers(in));
             } else if (type == UNCHANGED) {
                 conditions.add(new Condition.Unchanged(table(in), in.sized(), in.i64()));
             } else if (type == ABSENT) {
@@ -317,7 +336,9 @@ public final class ProposalCodec {
                 salts.add(in.bytes(in.u8()));
             }
         }
-        Batch batch = new Batch(author, operations, salts, requestId, conditions).prepare();
+        Batch batch = new Batch(author, operations, salts, requestId, conditions)
+                .checked(check)
+                .prepare();
         return marked ? batch : batch.byFormerRules();
     }
 
@@ -328,6 +349,8 @@ public final class ProposalCodec {
             case CREATE_TABLE -> new Operation.CreateTable(table(in), TablePolicy.parse(in.text()), in.u8() == 1);
             case ALTER_TABLE -> new Operation.AlterTable(table(in), in.u8() == 1);
             case SET_PROVED -> new Operation.SetProved(table(in), in.u8() == 1);
+            case SET_RULE -> new Operation.SetRule(table(in), in.text());
+            case SET_IMPLICIT_TABLES -> new Operation.SetImplicitTables(in.u8() == 1);
             case ADD_ROOT -> new Operation.AddRoot(table(in), StateRoot.parse(in.sized()));
             case ADD_KEY -> new Operation.AddKey(VerifierKey.parse(in.text()), in.text());
             case RETIRE_KEY -> new Operation.RetireKey(VerifierKey.parse(in.text()), in.text());
@@ -363,6 +386,14 @@ public final class ProposalCodec {
 
     private static int length(ByteReader in) throws CorruptionException {
         return in.varint(Integer.MAX_VALUE, "a length");
+    }
+
+    private static List<Integer> numbers(ByteReader in) throws CorruptionException {
+        List<Integer> numbers = new ArrayList<>();
+        for (int left = length(in); left > 0; left--) {
+            numbers.add(length(in));
+        }
+        return numbers;
     }
 
     private static List<CommitRecord.Part> parts(ByteReader in) throws CorruptionException {

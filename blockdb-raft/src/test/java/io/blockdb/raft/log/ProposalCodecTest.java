@@ -129,6 +129,23 @@ class ProposalCodecTest {
     }
 
     @Test
+    void rulesAndTheirCheckHaveFixedBytes() throws IOException {
+        List<Operation> operations =
+                List.of(new Operation.SetRule(NOTES, "n>0"), new Operation.SetImplicitTables(true));
+        Batch.RuleCheck check = new Batch.RuleCheck(300, List.of(0, 1));
+        byte[] bytes =
+                encode(List.of(new Batch("", operations, Collections.nCopies(2, Batch.NO_SALT), null).checked(check)));
+        assertEquals(
+                "01000003" + "23ac02020001" + "24056e6f746573036e3e3000" + "250100",
+                HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
+        ByteReader in = reader(bytes);
+        ProposalHeader.read(in);
+        Batch read = ProposalCodec.read(in).get(0);
+        assertEquals(operations, read.operations());
+        assertEquals(check, read.ruleCheck());
+    }
+
+    @Test
     void anIdentityHasFixedBytes() throws IOException {
         List<Operation> operations = List.of(new Operation.SetIdentity("p", new Identity("i", "s", "n")));
         byte[] bytes = encode(List.of(new Batch("", operations, List.of(Batch.NO_SALT), null)));

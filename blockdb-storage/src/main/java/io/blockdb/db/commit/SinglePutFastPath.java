@@ -41,10 +41,10 @@ final class SinglePutFastPath {
     private final CommitPipeline pipeline;
     private final Environment.Clock clock;
 
-    /** Whether a put can be refused because of other keys. That needs an index or a layout of shards. */
+    /** Whether a put can be refused because of other keys. That needs an index, a rule or a layout of shards. */
     private volatile boolean dependsOnOtherKeys;
 
-    /** The ledger had neither when it had this many entries. Used only while the state is changed. */
+    /** The ledger had none of these when it had this many entries. Used only while the state is changed. */
     private long independentAt = -1;
 
     SinglePutFastPath(LedgerState state, CommitPipeline pipeline, Environment.Clock clock) {
@@ -87,7 +87,9 @@ final class SinglePutFastPath {
         Ledger ledger = state.ledger();
         LedgerPoint before = ledger.head();
         if (before != null && before.entries() != independentAt && state.level() >= IndexesTable.UNIQUE_LEVEL) {
-            dependsOnOtherKeys = index.hasEntries(SystemTables.INDEXES) || index.hasEntries(SystemTables.SHARDS);
+            dependsOnOtherKeys = index.hasEntries(SystemTables.INDEXES)
+                    || index.hasEntries(SystemTables.RULES)
+                    || index.hasEntries(SystemTables.SHARDS);
         }
         long now = clock.micros();
         if (before == null

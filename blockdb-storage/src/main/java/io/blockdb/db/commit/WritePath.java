@@ -10,6 +10,7 @@ import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.db.find.ValueRule;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.RetentionTable;
@@ -34,7 +35,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write path of an open database. Generates salts, prepares batches in the caller's thread, and hands them to the
+ * The write path of an open database. Generates salts, checks values, prepares batches in the caller's thread, and hands them to the
  * commit pipeline.
  *
  * <p>Threading: all methods may be called from any thread.
@@ -112,11 +113,13 @@ public final class WritePath {
             throws IOException {
         CommitPipeline commits = pipeline();
         for (; ; ) {
+            Batch batch = prepare(operations, author, requestId, conditions);
+            RuleViolations violations = RuleViolations.of(operations, state);
             try {
-                return written(commits.commit(prepare(operations, author, requestId, conditions)));
+                return written(commits.commit(batch.checked(violations.check())));
             } catch (RefusedException e) {
                 if (e.reason() != RefusedException.Reason.TABLE_CHANGED) {
-                    throw e;
+                    throw violations.explained(e);
                 }
             }
         }
@@ -131,15 +134,17 @@ public final class WritePath {
     }
 
     private void commitAsync(
-            CommitPipeline commits, WriteBatch batch, Executor answers, CompletableFuture<Commit> future) {
+            CommitPipeline commits, WriteBatch batch, Executor answers, CompletableFuture<Commit> future)
+            throws IOException {
         Batch prepared = prepare(batch.operations(), batch.author(), batch.requestId(), batch.conditions());
-        commits.commitAsync(prepared, answers, (commit, failure) -> {
+        RuleViolations violations = RuleViolations.of(prepared.operations(), state);
+        commits.commitAsync(prepared.checked(violations.check()), answers, (commit, failure) -> {
             if (failure == null) {
                 future.complete(written(Objects.requireNonNull(commit)));
             } else if (failure instanceof RefusedException e && e.reason() == RefusedException.Reason.TABLE_CHANGED) {
                 commitAgain(commits, batch, answers, future);
             } else {
-                future.completeExceptionally(failure);
+                future.completeExceptionally(failure instanceof RefusedException e ? violations.explained(e) : failure);
             }
         });
     }
@@ -148,7 +153,7 @@ public final class WritePath {
             CommitPipeline commits, WriteBatch batch, Executor answers, CompletableFuture<Commit> future) {
         try {
             commitAsync(commits, batch, answers, future);
-        } catch (RuntimeException | Error e) {
+        } catch (IOException | RuntimeException | Error e) {
             future.completeExceptionally(e);
         }
     }
@@ -234,10 +239,15 @@ public final class WritePath {
      * The definitions without a switch to off for a table that was never proved, because that must not raise the level.
      *
      * @throws RefusedException if there is nothing else
+     * @throws IllegalArgumentException if a rule cannot be read
      */
     public List<Operation> needed(List<Operation> definitions) throws IOException {
         List<Operation> needed = new ArrayList<>();
         for (Operation definition : definitions) {
+            if (definition instanceof Operation.SetRule rule
+                    && !rule.condition().isEmpty()) {
+                ValueRule unused = new ValueRule(rule.table(), rule.condition());
+            }
             if (!(definition instanceof Operation.SetProved set)
                     || set.proved()
                     || state.index().get(SystemTables.STATE, StateTable.key(set.table()), Long.MAX_VALUE) != null) {

@@ -57,6 +57,11 @@ final class FieldReader {
     private final boolean plainTimes;
     private int tokens;
     private int namesKept;
+    private boolean reportsMissing;
+
+    /** How many objects, arrays and plain values were read, in all JSON values. */
+    private long places;
+
     private @Nullable JsonParser current;
 
     /** Receives the values of fields. */
@@ -75,6 +80,9 @@ final class FieldReader {
          */
         default void other(int field, boolean empty) throws IOException {}
 
+        /** An object, or an element of an array, lacks the field. Only after {@link FieldReader#reportMissing}. */
+        default void missing(int field) {}
+
         /** A field that {@link FieldReader#watchCurrenciesOf} asks for has a text. */
         default void currency(String field, String text) {}
     }
@@ -83,6 +91,9 @@ final class FieldReader {
     private static final class Node {
         final Map<String, Node> inside = new HashMap<>();
         final List<Target> here = new ArrayList<>(1);
+
+        /** The last object that had this name, as {@link FieldReader#places} has counted it. */
+        long seenIn;
 
         /** The path of this object with a dot at its end, if its currencies are wanted. */
         @Nullable
@@ -120,6 +131,11 @@ final class FieldReader {
             node = Objects.requireNonNull(node.inside.get(amount.path().get(i)));
             prefix = new Field(amount.path().subList(0, i + 1), Field.Conversion.VALUE) + ".";
         }
+    }
+
+    /** Also reports each place that lacks a field. */
+    void reportMissing() {
+        reportsMissing = true;
     }
 
     private void readCurrency(JsonParser json, Node node, String name) throws IOException {
@@ -178,6 +194,11 @@ final class FieldReader {
         return Objects.requireNonNull(current).hasToken(JsonToken.VALUE_STRING);
     }
 
+    /** Whether it is an array, whose elements follow. */
+    boolean isAtArray() {
+        return Objects.requireNonNull(current).hasToken(JsonToken.START_ARRAY);
+    }
+
     private static boolean mayHaveFields(byte[] value) {
         for (byte b : value) {
             if (b > ' ') {
@@ -204,9 +225,13 @@ final class FieldReader {
                 sink.other(target.field(), token == JsonToken.VALUE_NULL || token == JsonToken.START_ARRAY);
             }
         }
+        long place = ++places;
         if (token == JsonToken.START_ARRAY) {
             while (json.nextToken() != JsonToken.END_ARRAY) {
                 read(json, node);
+            }
+            if (reportsMissing && places == place) {
+                missing(node);
             }
         } else if (token == JsonToken.START_OBJECT) {
             for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
@@ -219,10 +244,23 @@ final class FieldReader {
                 if (inside == null) {
                     json.skipChildren();
                 } else {
+                    inside.seenIn = place;
                     read(json, inside);
                 }
             }
         }
+        if (reportsMissing && token != JsonToken.START_ARRAY) {
+            for (Node inside : node.inside.values()) {
+                if (inside.seenIn != place) {
+                    missing(inside);
+                }
+            }
+        }
+    }
+
+    private void missing(Node node) {
+        node.here.forEach(target -> sink.missing(target.field()));
+        node.inside.values().forEach(this::missing);
     }
 
     private byte @Nullable [] encode(JsonParser json, JsonToken token, Field.Conversion as) throws IOException {

@@ -27,6 +27,11 @@ final class QueryTokenizer {
         return at == text.length();
     }
 
+    /** How many characters were read. */
+    int position() {
+        return at;
+    }
+
     void expectEnd(String otherwise) {
         if (!atEnd()) {
             throw expected(otherwise);

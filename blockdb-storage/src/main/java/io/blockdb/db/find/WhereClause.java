@@ -26,8 +26,18 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
 
     record Not(Expression test) implements Expression {}
 
-    /** @param all whether the tests are joined by {@code and}, or else by {@code or} */
-    record Junction(boolean all, List<Expression> tests) implements Expression {}
+    /**
+     * @param all whether the tests are joined by {@code and}, or else by {@code or}
+     * @param listed whether they are the values of one {@code in}
+     */
+    record Junction(boolean all, List<Expression> tests, boolean listed) implements Expression {
+        Junction(boolean all, List<Expression> tests) {
+            this(all, tests, false);
+        }
+    }
+
+    /** A condition, and how it was written. */
+    record Part(String text, Expression test) {}
 
     /**
      * Reads conditions such as {@code customer.id = 17 and (total >= 1000 or not paid = true)}.
@@ -62,6 +72,24 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
             }
         }
         return new WhereClause(text, List.copyOf(ranges.values()), List.copyOf(rest));
+    }
+
+    /** Reads conditions as the parts that {@code and} joins. With an {@code or} outside of parentheses, there is one. */
+    static List<Part> parts(String text) {
+        QueryTokenizer in = new QueryTokenizer(text);
+        List<Part> parts = new ArrayList<>();
+        do {
+            int begin = in.position();
+            Expression test = single(in, 0);
+            parts.add(new Part(text.substring(begin, in.position()).strip(), test));
+        } while (in.take("and"));
+        if (in.atEnd()) {
+            return parts;
+        }
+        in = new QueryTokenizer(text);
+        Expression whole = any(in, 0);
+        in.expectEnd("'and', 'or' or the end");
+        return List.of(new Part(text.strip(), whole));
     }
 
     private static List<Expression> conjuncts(Expression test) {
@@ -138,6 +166,6 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
             values.add(FieldRange.equalTo(field, in));
         } while (in.take(","));
         in.expect(")", "a comma or )");
-        return joined(false, values);
+        return values.size() == 1 ? values.get(0) : new Junction(false, values, true);
     }
 }

@@ -37,6 +37,7 @@ public final class SystemTables {
     public static final TableName RETENTION = TableName.of("_retention");
     public static final TableName HOLDS = TableName.of("_holds");
     public static final TableName SWEEPS = TableName.of("_sweeps");
+    public static final TableName RULES = TableName.of("_rules");
 
     /** The tables whose entries change the rules for later entries. */
     public static final Set<TableName> KNOWN = Set.of(
@@ -52,6 +53,7 @@ public final class SystemTables {
             RETENTION,
             HOLDS,
             SWEEPS,
+            RULES,
             STATE);
 
     public static final int REQUEST_ID_LENGTH_MAX = 128;

@@ -34,10 +34,12 @@ import org.jspecify.annotations.Nullable;
  * <li>Check that no open part is in the way ({@link PartRules}).
  * <li>Check the conditions. They are read at the time of the proposal, as everything else. If one does not hold, the
  *   batch is refused.
+ * <li>If implicit tables are off, check that all tables were created ({@link RulesTable}).
  * <li>Compare each operation with the existing entries. It adds an entry, or it matches an existing entry, or it is
  *   refused.
  * <li>If all operations match existing entries, the batch is a repetition of an earlier batch, or a single operation;
  *   anything else is refused. If only some match, the batch is refused. A refused batch changes nothing.
+ * <li>Check that the proposer knew the newest rules of the tables, and has found no value that fails one.
  * <li>If the batch adds entries and has a request id, add one more entry for the id.
  * <li>Check the unique indexes ({@link UniqueRule}).
  * </ol>
@@ -183,6 +185,7 @@ public final class BatchDecider implements Decider {
         List<Long> sequences = new ArrayList<>(0);
         List<Integer> duplicates = new ArrayList<>(0);
         checkKeysOnce(operations);
+        RulesTable.checkTables(batch, systemRules);
         BitSet notIndexed = notIndexed(operations);
         for (int i = 0; i < operations.size() - (step == null ? 0 : 1); i++) {
             Finding finding = find(batch, i, added, notIndexed.get(i));
@@ -204,6 +207,7 @@ public final class BatchDecider implements Decider {
         if (!standingOperations.isEmpty()) {
             throw partlyStored(standingOperations);
         }
+        RulesTable.checkValues(batch, systemRules);
         if (step instanceof Operation.Prepare prepare) {
             return parts.prepare(batch, prepare, added);
         }

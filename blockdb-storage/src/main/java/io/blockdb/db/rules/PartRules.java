@@ -114,6 +114,8 @@ final class PartRules {
                 || operation instanceof Operation.ReleaseHold
                 || operation instanceof Operation.CreateIndex
                 || operation instanceof Operation.SetProved
+                || operation instanceof Operation.SetRule
+                || operation instanceof Operation.SetImplicitTables
                 || operation instanceof Operation.DeleteIndex;
     }
 
@@ -172,13 +174,19 @@ final class PartRules {
     }
 
     /** Creating or altering a table counts as reading all of it, because it changes how writes to it are decided. */
-    private static Footprint footprint(Batch batch) {
+    private Footprint footprint(Batch batch) {
         Footprint keys = new Footprint().addReads(batch.conditions());
+        if (systemRules.batchLevel() >= RulesTable.LEVEL
+                && batch.operations().stream().anyMatch(each -> RulesTable.implicitTable(each, systemRules) != null)) {
+            keys.addRead(SystemTables.RULES, RulesTable.IMPLICIT);
+        }
         for (Operation operation : batch.operations()) {
             if (operation instanceof Operation.CreateTable create) {
                 keys.addRead(create.table(), KeyRange.all());
             } else if (operation instanceof Operation.AlterTable alter) {
                 keys.addRead(alter.table(), KeyRange.all());
+            } else if (operation instanceof Operation.SetRule set) {
+                keys.addRead(set.table(), KeyRange.all());
             } else if (operation instanceof Operation.SetRetention set) {
                 keys.addRead(SystemTables.TABLES, RetentionTable.key(set.table()));
             }

@@ -45,7 +45,8 @@ final class ReplicationGroupTest {
     private final SlowStart start = new SlowStart();
     private final ReplicationGroup group = new ReplicationGroup(0);
     private final RaftGroupId id = RaftGroupId.randomId();
-    private final FutureTask<Boolean> entering = task(() -> group.enter(RaftGroup.valueOf(id)));
+    private final FutureTask<Boolean> entering =
+            task(() -> group.enter(RaftGroup.valueOf(id, ReplicationGroup.peer("a~1", "127.0.0.1:1"))));
 
     private final MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN);
 
@@ -94,6 +95,22 @@ final class ReplicationGroupTest {
         start.mayEnd.complete(true);
         entering.get();
         assertNotNull(group.division());
+    }
+
+    /** Ratis would wait for that thread while it holds a lock that the thread may need. */
+    @Test
+    void theThreadThatEvictsEntriesEndsBeforeTheLogIsClosed() throws Exception {
+        start.mayEnd.complete(true);
+        entering.get();
+        String name = group.division().getMemberId() + "-cacheEviction";
+        Thread evicting = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith(name))
+                .findAny()
+                .orElseThrow();
+
+        group.prepareClosing();
+
+        assertFalse(evicting.isAlive());
     }
 
     private static FutureTask<Boolean> task(ReplicationGroup.Work work) {

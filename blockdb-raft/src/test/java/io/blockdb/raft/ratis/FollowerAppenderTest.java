@@ -48,12 +48,30 @@ class FollowerAppenderTest {
         }
     }
 
-    /** The second appender has no thread that would take the signal. */
+    /** A busy machine only makes the pauses longer. */
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aFollowerThatFetchesBlocksIsAskedWithPauses() throws IOException {
+        long index = group.propose(leader, 1);
+        OpenLogFile.close(leader.getRaftLog(), index);
+        long next = group.propose(leader, 1);
+        await("the leader has applied all entries", () -> leader.getInfo().getLastAppliedIndex() == next);
+        leader.getRaftLog().purge(index).join();
+        appender.stopAsync().join();
+        long begin = System.nanoTime();
+
+        for (int asked = 0; asked < 8; ) {
+            appender.getFollower().setNextIndex(0); // The end of the appender's calls may set it back.
+            asked += appender.shouldNotifyToInstallSnapshot() == null ? 0 : 1;
+        }
+
+        assertTrue(System.nanoTime() - begin > TimeUnit.MILLISECONDS.toNanos(100));
+    }
+
     @Test
     void aSignalBeforeTheSleepIsKept() throws InterruptedException {
-        AwaitForSignal signal = new FollowerAppender(
-                        leader, appender.getLeaderState(), appender.getFollower(), group.channels, group.awaited)
-                .getEventAwaitForSignal();
+        appender.stopAsync().join(); // Its thread would take the signal.
+        AwaitForSignal signal = appender.getEventAwaitForSignal();
 
         signal.signal();
 

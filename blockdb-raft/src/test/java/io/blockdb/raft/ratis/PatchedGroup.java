@@ -42,7 +42,7 @@ final class PatchedGroup implements AutoCloseable {
     final ExecutorService workers = Executors.newCachedThreadPool();
     final AwaitedCommits awaited = new AwaitedCommits();
 
-    final MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN);
+    private final MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN);
     private final List<RaftServer.Division> started = new ArrayList<>();
     private final AtomicLong calls = new AtomicLong();
     private final Path root;
@@ -109,6 +109,7 @@ final class PatchedGroup implements AutoCloseable {
         properties.set("raft.server.rpc.timeout.min", "2h");
         properties.set("raft.server.rpc.timeout.max", "3h");
         properties.set("raft.server.log.preallocated.size", "64KB");
+        properties.set("raft.server.log.purge.gap", "1");
         properties.set("raft.server.log.log-metadata.enabled", "false");
         properties.set("raft.server.log.appender.install.snapshot.enabled", "false");
         properties.setBoolean("raft.server.log.append-entries.compose.enabled", compose);

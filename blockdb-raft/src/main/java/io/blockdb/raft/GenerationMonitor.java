@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -46,8 +47,8 @@ final class GenerationMonitor {
     /** A cluster whose ledger has not changed for this long may have been replaced. */
     private static final long ABSENCE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
-    /** The successor may have addresses that this server does not know. It calls within this time. */
-    static final long LISTEN_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** The successor may have addresses that this server does not know. It calls within so many ticks. */
+    static final int LISTEN_TICKS = 4;
 
     /** The replica of shard 0 attempts it once a second. */
     final Duty duty = new Duty("generations", "looking for other clusters with this ledger", this::tick)
@@ -65,7 +66,7 @@ final class GenerationMonitor {
 
     private volatile @Nullable GenerationArbiter arbiter;
     private volatile GenerationFile stored = new GenerationFile(-1, List.of());
-    private volatile long startedNanos;
+    private final AtomicLong ticks = new AtomicLong();
 
     // Only tick uses these.
     private final Set<Integer> compared = new HashSet<>();
@@ -82,7 +83,6 @@ final class GenerationMonitor {
     void load() throws IOException {
         stored = GenerationFile.read(host.directory);
         former.addAll(FormerCluster.addresses(host.directory));
-        startedNanos = System.nanoTime();
     }
 
     private RaftMember first() {
@@ -248,7 +248,7 @@ final class GenerationMonitor {
             return;
         }
         long active = Math.max(current.generation(), host.state().newestBlock() / 1000);
-        if (date() - active > ABSENCE_MILLIS && System.nanoTime() - startedNanos < LISTEN_NANOS) {
+        if (date() - active > ABSENCE_MILLIS && ticks.get() <= LISTEN_TICKS) {
             throw new IOException("waiting to hear whether another cluster has replaced this one");
         }
         exchange(current);
@@ -259,6 +259,7 @@ final class GenerationMonitor {
     }
 
     private StepResult tick() throws IOException {
+        ticks.incrementAndGet();
         GenerationArbiter current = arbiter();
         if (current != null) {
             exchange(current);

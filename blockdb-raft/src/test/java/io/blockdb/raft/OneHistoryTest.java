@@ -210,7 +210,7 @@ class OneHistoryTest {
             members.start(members.config(name, List.of(), false, Members.OPTIONS.withEnvironment(nextWeek)));
         }
         Members.await("a serves", () -> members.member("a").waitingFor().isEmpty());
-        assertTrue(System.nanoTime() - begun >= GenerationMonitor.LISTEN_NANOS);
+        assertTrue(Duration.ofNanos(System.nanoTime() - begun).toSeconds() >= GenerationMonitor.LISTEN_TICKS);
     }
 
     /** With a clock that is behind, the old side's write has a time before the recovery. */

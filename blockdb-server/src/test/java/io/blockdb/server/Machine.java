@@ -37,8 +37,22 @@ final class Machine implements AutoCloseable {
 
     private final boolean wired;
     private volatile long clockOffsetMicros;
+    private volatile Sleep sleep = new Sleep(null, 0, 0);
     private @Nullable Cable cable;
     private @Nullable Server server;
+
+    /**
+     * How the machine has slept, in nanoseconds.
+     *
+     * @param since when it was suspended; null while it runs
+     * @param missed what its monotonic clock has missed before
+     * @param late how far its date is behind because of that
+     */
+    private record Sleep(@Nullable Long since, long missed, long late) {
+        long current() {
+            return since == null ? 0 : System.nanoTime() - since;
+        }
+    }
 
     /** An answer; its status is 0 if none came. */
     record Answer(int status, String body) {
@@ -87,12 +101,14 @@ final class Machine implements AutoCloseable {
         Environment.Clock clock = new Environment.Clock() {
             @Override
             public long micros() {
-                return real.clock().micros() + clockOffsetMicros;
+                Sleep now = sleep;
+                return real.clock().micros() + clockOffsetMicros - (now.late() + now.current()) / 1000;
             }
 
             @Override
             public long nanos() {
-                return real.clock().nanos();
+                Sleep now = sleep;
+                return (now.since() == null ? System.nanoTime() : now.since()) - now.missed();
             }
         };
         server = Server.listen(ServerConfig.of(all), new Environment(disk, clock, real.randomness()));
@@ -102,6 +118,24 @@ final class Machine implements AutoCloseable {
     /** Sets how far its clock is ahead, at once and for later starts. */
     void setClockOffset(Duration offset) {
         clockOffsetMicros = TimeUnit.MICROSECONDS.convert(offset);
+    }
+
+    /** Both of its clocks stand still, and it answers nobody. Its threads cannot be stopped, so it may still call others. */
+    void suspend() {
+        cable().cut();
+        sleep = new Sleep(System.nanoTime(), sleep.missed(), sleep.late());
+    }
+
+    /** Its clocks go on where they have stopped. */
+    void wake() {
+        long slept = sleep.current();
+        sleep = new Sleep(null, sleep.missed() + slept, sleep.late() + slept);
+        cable().mend();
+    }
+
+    /** Corrects its date after {@link #wake}. */
+    void catchUpWithTime() {
+        sleep = new Sleep(null, sleep.missed(), 0);
     }
 
     /** No sync of the running server returns until {@link #releaseDisk} or {@link #close}. */
@@ -131,6 +165,9 @@ final class Machine implements AutoCloseable {
 
     /** @param body JSON with apostrophes for quotes */
     Answer send(String method, String path, String body) throws InterruptedException {
+        if (sleep.since() != null) {
+            return new Answer(0, name + " is suspended");
+        }
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
                 .method(method, BodyPublishers.ofString(body.replace('\'', '"')))
                 .header("Content-Type", "application/json")

@@ -94,11 +94,16 @@ final class Machines implements AutoCloseable {
         }
     }
 
-    /** Starts a machine with the list of all members. */
-    void start(Machine machine) throws IOException {
+    /** Gives a machine a certificate, if the cluster uses them and it has none. */
+    void issueFirstCertificate(Machine machine) throws IOException {
         if (authority != null && machine.certificate.isEmpty()) {
             issueCertificate(machine, Duration.ofDays(365));
         }
+    }
+
+    /** Starts a machine with the list of all members. */
+    void start(Machine machine) throws IOException {
+        issueFirstCertificate(machine);
         Map<String, String> own = new HashMap<>(settings);
         own.put("cluster.node_id", machine.name);
         own.put("cluster.peers", members.stream().map(Machine::entry).collect(Collectors.joining(",")));

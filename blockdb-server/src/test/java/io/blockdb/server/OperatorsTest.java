@@ -25,20 +25,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -79,7 +74,11 @@ class OperatorsTest {
         RECOVER_ONE,
         RECOVER_ONE_UNASKED,
         RECOVER_ALL,
-        SET_BACK_MAJORITY
+        SET_BACK_MAJORITY,
+        SUSPEND,
+        WAKE_MINORITY,
+        WAKE_MAJORITY,
+        SWAP_ADDRESSES
     }
 
     /** These are refused, or may lose writes, unless the other members work. So their faults hit only the victim. */
@@ -88,29 +87,20 @@ class OperatorsTest {
             Action.NEW_ADDRESS,
             Action.RESTORE_BACKUP,
             Action.RECOVER_ONE,
-            Action.RECOVER_ONE_UNASKED);
+            Action.RECOVER_ONE_UNASKED,
+            Action.WAKE_MINORITY,
+            Action.WAKE_MAJORITY);
 
     @TempDir
     private Path root;
 
     private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(6);
 
-    /** Clients share it. The operator takes it while a history serves that will be given up. */
-    private final ReadWriteLock traffic = new ReentrantReadWriteLock(true);
-
-    private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
-
     private Random random;
     private Machines cluster;
     private MachineFaults faults;
+    private OperatorClients clients;
     private int shards;
-    private int batches;
-    private volatile boolean writing;
-
-    /** The value that is erased during the current action, and the request that erases it. */
-    private String secret = "";
-
-    private String erasure = "";
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
@@ -142,6 +132,7 @@ class OperatorsTest {
         try (Machines machines = new Machines(root, prefix, shards, true)) {
             cluster = machines;
             faults = new MachineFaults(cluster, random);
+            clients = new OperatorClients(cluster, random, shards);
             cluster.settings.put("database.backup_dir", root.toString());
             if (faulty) {
                 cluster.useCertificates();
@@ -169,18 +160,18 @@ class OperatorsTest {
 
     private void step(Action action, boolean faulty) throws Exception {
         long begin = System.nanoTime();
-        writing = true;
-        List<Future<?>> clients = new ArrayList<>(List.of(threads.submit(this::write)));
+        clients.writing = true;
+        List<Future<?>> running = new ArrayList<>(List.of(threads.submit(clients::write)));
         for (int place = 0; faulty && place < cluster.members.size(); place++) {
-            HealthChecker checker = new HealthChecker(cluster, place, traffic.readLock());
-            clients.add(threads.submit(() -> {
-                for (; writing; TimeUnit.SECONDS.sleep(1)) {
+            HealthChecker checker = new HealthChecker(cluster, place, clients.traffic.readLock());
+            running.add(threads.submit(() -> {
+                for (; clients.writing; TimeUnit.SECONDS.sleep(1)) {
                     checker.check();
                 }
                 return checker;
             }));
         }
-        putSecret();
+        clients.putSecret(anyone());
         if (random.nextBoolean()) {
             faults.cutOff(anyone());
         }
@@ -196,11 +187,11 @@ class OperatorsTest {
             killIfSurvived(anyone(), anyone());
             cluster.awaitWhole();
         }
-        writing = false;
-        for (Future<?> client : clients) {
+        clients.writing = false;
+        for (Future<?> client : running) {
             client.get();
         }
-        check();
+        clients.check();
         System.out.println(action + " on " + victim.name + " took "
                 + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin) + " s");
     }
@@ -246,7 +237,7 @@ class OperatorsTest {
             others.forEach(other -> other.cable().cut());
             killed.close();
             others.forEach(other -> other.cable().mend());
-            awaitWrites();
+            clients.awaitWrites();
             start(killed);
             await(() -> killed.get("/health/ready"), Answer::succeeded);
         }
@@ -276,11 +267,11 @@ class OperatorsTest {
             case REMOVE_THEN_ADD -> {
                 remove(victim);
                 add(cluster.create(Ports.reserveForMember()));
-                erase(anyone());
+                clients.erase(anyone());
             }
             case ADD_THEN_REMOVE -> {
                 add(cluster.create(Ports.reserveForMember()));
-                erase(victim);
+                clients.erase(victim);
                 cluster.awaitWhole();
                 remove(victim);
             }
@@ -290,6 +281,9 @@ class OperatorsTest {
             case RECOVER_ONE -> recoverOne(victim);
             case RECOVER_ONE_UNASKED -> recoverUnasked(victim);
             case SET_BACK_MAJORITY -> setBackMajority(victim);
+            case SUSPEND -> suspend(random.nextBoolean() ? List.of(victim) : cluster.othersThan(victim));
+            case WAKE_MINORITY, WAKE_MAJORITY -> wakeAfterRecovery(victim, action == Action.WAKE_MAJORITY);
+            case SWAP_ADDRESSES -> swapAddresses(victim);
         }
     }
 
@@ -344,7 +338,7 @@ class OperatorsTest {
             awaitCause(victim, "still works");
         }
         Directories.delete(backup);
-        awaitWrites();
+        clients.awaitWrites();
         victim.close();
         if (random.nextBoolean()) {
             giveUpHistory(victim);
@@ -361,7 +355,7 @@ class OperatorsTest {
             startAlone(victim, shards);
         }
         awaitCause(victim, "still works");
-        awaitWrites();
+        clients.awaitWrites();
         victim.close();
         MemberFiles.request(victim.directory, Recovery.REJOIN);
         start(victim);
@@ -372,14 +366,14 @@ class OperatorsTest {
         stop(victim);
         Files.delete(victim.directory.resolve("MEMBERS"));
         MemberFiles.request(victim.directory, Recovery.ALONE);
-        traffic.writeLock().lock();
+        clients.traffic.writeLock().lock();
         try {
             startAlone(victim, shards);
             awaitCause(victim, "this member has stopped");
         } finally {
-            traffic.writeLock().unlock();
+            clients.traffic.writeLock().unlock();
         }
-        awaitWrites();
+        clients.awaitWrites();
         giveUpHistory(victim);
         start(victim);
     }
@@ -392,13 +386,13 @@ class OperatorsTest {
             Directories.copy(member.directory, root.resolve("copy-" + member.name));
             start(member);
         }
-        erase(victim);
+        clients.erase(victim);
         String put = "{'table':'people','key':'contested','value':'v'}";
         await(() -> victim.send("POST", "/api/v1/put", put), Answer::succeeded);
-        traffic.writeLock().lock();
+        clients.traffic.writeLock().lock();
         try {
             cluster.awaitWhole();
-            check();
+            clients.check();
             Together.close(cluster.members);
             for (Machine member : majority) {
                 Directories.delete(member.directory);
@@ -413,7 +407,7 @@ class OperatorsTest {
             }
             Together.close(cluster.members);
         } finally {
-            traffic.writeLock().unlock();
+            clients.traffic.writeLock().unlock();
         }
         MemberFiles.request(victim.directory, Recovery.CHOSEN);
         for (Machine member : majority) {
@@ -422,10 +416,70 @@ class OperatorsTest {
         startAll();
     }
 
+    /** The machines wake up with clocks that are behind, and a time server corrects them later. */
+    private void suspend(List<Machine> sleepers) throws Exception {
+        sleepers.forEach(Machine::suspend);
+        TimeUnit.SECONDS.sleep(2 + random.nextInt(15));
+        sleepers.forEach(Machine::wake);
+        clients.erase(anyone());
+        sleepers.forEach(Machine::catchUpWithTime);
+    }
+
+    /** The survivor is recovered at a new address and takes writes. It must go on when the others return. */
+    private void wakeAfterRecovery(Machine victim, boolean together) throws Exception {
+        List<Machine> old = cluster.othersThan(victim);
+        List<Machine> sleepers = together ? old : old.subList(0, 1);
+        clients.erase(victim);
+        clients.traffic.writeLock().lock();
+        try {
+            cluster.awaitWhole();
+            await(
+                    () -> victim.get("/cluster/status"),
+                    status -> status.fields("open_parts").stream().allMatch("0"::equals));
+            clients.check();
+            sleepers.forEach(Machine::suspend);
+            Together.close(together ? List.of(victim) : List.of(victim, old.get(1)));
+            MemberFiles.request(victim.directory, Recovery.ALONE);
+            Machine survivor = cluster.moved(victim);
+            cluster.issueFirstCertificate(survivor);
+            startAlone(survivor, shards);
+            clients.writeThrough(survivor);
+
+            sleepers.forEach(Machine::wake);
+            if (!together) {
+                awaitCause(survivor, "Nothing is decided");
+                clients.writeThrough(survivor);
+                start(old.get(1));
+            }
+            for (Machine member : old) {
+                awaitCause(member, "this member has stopped");
+                assertEquals(503, member.get("/api/v1/get/absent").status());
+            }
+            clients.writeThrough(survivor);
+            for (Machine member : old) {
+                giveUpHistory(member);
+                member.catchUpWithTime();
+            }
+            for (Machine member : old) {
+                start(member);
+            }
+        } finally {
+            clients.traffic.writeLock().unlock();
+        }
+    }
+
+    private void swapAddresses(Machine victim) throws Exception {
+        Runnable correctNames =
+                Machines.swapAddresses(random.nextBoolean() ? cluster.members : cluster.othersThan(victim));
+        awaitCause(victim, "answers as");
+        correctNames.run();
+        clients.erase(victim);
+    }
+
     private void stop(Machine victim) throws Exception {
         victim.close();
-        erase(cluster.otherThan(victim));
-        awaitWrites();
+        clients.erase(cluster.otherThan(victim));
+        clients.awaitWrites();
     }
 
     private void add(Machine machine) throws IOException {
@@ -448,8 +502,8 @@ class OperatorsTest {
         Directories.copy(victim.directory, copy);
         start(victim);
         cluster.awaitWhole();
-        erase(victim);
-        awaitWrites();
+        clients.erase(victim);
+        clients.awaitWrites();
         victim.close();
         Directories.delete(victim.directory);
         Directories.copy(copy, victim.directory);
@@ -495,96 +549,8 @@ class OperatorsTest {
                     return other.get("/cluster/health");
                 },
                 health -> health.fields("member").contains(victim.name));
-        erase(other);
-        awaitWrites();
+        clients.erase(other);
+        clients.awaitWrites();
         victim.disk.setUsable(-1);
-    }
-
-    // ---- Clients
-
-    /** Writes pairs of keys through each member in turn. */
-    private Object write() throws InterruptedException {
-        while (writing) {
-            List<Machine> members = List.copyOf(cluster.members);
-            String key = "pair-" + batches;
-            String body =
-                    "{'operations':[{'type':'put','key':'%s-a','value':'v'},{'type':'put','key':'%s-b','value':'v'}]}"
-                            .formatted(key, key);
-            traffic.readLock().lockInterruptibly();
-            try {
-                if (members.get(batches++ % members.size())
-                        .send("POST", "/api/v1/batch", body)
-                        .succeeded()) {
-                    acknowledged.add(key);
-                }
-            } finally {
-                traffic.readLock().unlock();
-            }
-            TimeUnit.MILLISECONDS.sleep(200);
-        }
-        return batches;
-    }
-
-    private void awaitWrites() throws Exception {
-        int before = acknowledged.size();
-        await(() -> cluster.members.get(0).get("/health"), unused -> acknowledged.size() >= before + 2);
-    }
-
-    private void putSecret() throws Exception {
-        String key = "person-" + random.nextInt(Integer.MAX_VALUE);
-        Machine asked = anyone();
-        // A request without an answer may have written its value, so each one has another.
-        Answer put = await(
-                () -> {
-                    secret = HexFormat.of().toHexDigits(System.nanoTime()) + key;
-                    return asked.send(
-                            "POST", "/api/v1/put", "{'table':'people','key':'" + key + "','value':'" + secret + "'}");
-                },
-                Answer::succeeded);
-        erasure = "{'table':'people','key':'" + key + "','sequence_number':" + put.field("sequence_number")
-                + ",'reason':'asked','wait_ms':200}";
-    }
-
-    private void erase(Machine asked) throws Exception {
-        await(() -> asked.send("POST", "/api/v1/erase", erasure), Answer::succeeded);
-    }
-
-    // ---- Checks
-
-    private void check() throws Exception {
-        for (Machine member : cluster.members) {
-            Set<String> keys = keys(member);
-            for (String pair : acknowledged) {
-                assertTrue(keys.contains(pair + "-a"), () -> member.name + " lacks " + pair);
-            }
-            for (String key : keys) {
-                String pair = key.substring(0, key.length() - 2);
-                assertTrue(keys.containsAll(List.of(pair + "-a", pair + "-b")), () -> "half of " + pair);
-            }
-        }
-        Machine first = cluster.members.get(0);
-        await(
-                () -> first.get("/cluster/status"),
-                status -> Set.copyOf(status.fields(shards == 1 ? "match_hash" : "head_hash"))
-                                .size()
-                        == shards);
-        await(
-                () -> first.send("POST", "/api/v1/erase", erasure),
-                answer -> answer.field("erased_everywhere").equals("true"));
-        for (Machine member : cluster.members) {
-            assertEquals(List.of(), Directories.filesWith(member.directory, secret));
-        }
-    }
-
-    private static Set<String> keys(Machine member) throws Exception {
-        Set<String> keys = new TreeSet<>();
-        String cursor = "";
-        do {
-            String path = "/api/v1/scan?prefix=pair-&limit=1000" + (cursor.isEmpty() ? "" : "&cursor=" + cursor);
-            Answer page = await(() -> member.get(path), Answer::succeeded);
-            keys.addAll(page.fields("key"));
-            cursor = page.field("cursor").replace("null", "");
-        } while (!cursor.isEmpty());
-        return keys;
     }
 }

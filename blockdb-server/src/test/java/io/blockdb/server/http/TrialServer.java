@@ -53,6 +53,7 @@ public final class TrialServer implements AutoCloseable {
             "status",
             "cluster",
             "clusterHealth",
+            "majorityPolicy",
             "unready",
             "close",
             "ledgerId",

@@ -2,23 +2,29 @@ package io.blockdb.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.ratis.AwaitedCommits;
+import io.blockdb.raft.ratis.NoOpMetricRegistries;
 import io.blockdb.raft.ratis.PatchedRpc;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import org.apache.ratis.metrics.MetricRegistries;
+import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReplicationGroupTest {
     /** Holds up the start of its part of a group. */
     private static final class SlowStart extends BaseStateMachine {
+        volatile Thread appending;
         final CompletableFuture<Boolean> begun = new CompletableFuture<>();
         final CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
 
@@ -39,6 +46,12 @@ final class ReplicationGroupTest {
             super.initialize(server, id, storage);
             begun.complete(true);
             mayEnd.join();
+        }
+
+        @Override
+        public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
+            appending = Thread.currentThread();
+            return super.startTransaction(request);
         }
     }
 
@@ -111,6 +124,22 @@ final class ReplicationGroupTest {
         group.prepareClosing();
 
         assertFalse(evicting.isAlive());
+    }
+
+    @Test
+    void theThreadThatProposesAppendsTheEntry() throws Exception {
+        start.mayEnd.complete(true);
+        entering.get();
+        Members.await("the member leads", group::leads);
+
+        group.submit(new byte[1]);
+
+        assertSame(Thread.currentThread(), start.appending);
+    }
+
+    @Test
+    void ratisKeepsNoMetrics() {
+        assertInstanceOf(NoOpMetricRegistries.class, MetricRegistries.global());
     }
 
     private static FutureTask<Boolean> task(ReplicationGroup.Work work) {

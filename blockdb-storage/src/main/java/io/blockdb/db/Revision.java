@@ -1,6 +1,9 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
+import io.blockdb.db.state.BlockInfoCache;
+import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +31,9 @@ public final class Revision {
     private final long expiresAt;
     private final long erasureSequence;
 
+    /** Null unless it was read from a ledger of this process. */
+    private @Nullable BlockInfoCache blocks;
+
     /**
      * Creates a revision from another source, such as a server. The arrays are not copied.
      *
@@ -50,6 +56,17 @@ public final class Revision {
         this.value = value;
         this.expiresAt = expiresAt;
         this.erasureSequence = erasureSequence;
+    }
+
+    /**
+     * Names the ledger that it was read from, before it is handed out.
+     *
+     * @hidden
+     */
+    @Internal
+    public Revision in(BlockInfoCache ledger) {
+        this.blocks = ledger;
+        return this;
     }
 
     /** The table. */
@@ -85,6 +102,29 @@ public final class Revision {
     /** Sequence of the entry in {@code _erasures} that erased the value, or -1 if it was not erased. */
     public long erasureSequence() {
         return erasureSequence;
+    }
+
+    /**
+     * Who wrote it; empty if none was recorded. {@link io.blockdb.base.Author#parse} finds the end user in it. The index
+     * has no authors, so this reads the entry's block, and the database must be open.
+     *
+     * @throws IllegalStateException if the entry is not committed yet
+     */
+    public String author() throws IOException {
+        return blocks().author(sequence);
+    }
+
+    /** The time of its block, in microseconds since the Unix epoch. It is read as {@link #author} is. */
+    public long timestamp() throws IOException {
+        return blocks().of(sequence).timestamp();
+    }
+
+    private BlockInfoCache blocks() {
+        if (blocks == null) {
+            throw new IllegalStateException(
+                    "this revision has neither author nor time: it is not committed yet, or is of another database");
+        }
+        return blocks;
     }
 
     @Override

@@ -55,6 +55,44 @@ class BlockDbTest {
     }
 
     @Test
+    void everyRevisionHasItsAuthorAndTime() throws IOException {
+        TableName table = TableName.of("t");
+        String id = "5f0c3a9e1b7d2c44";
+        try (BlockDb db = BlockDb.open(directory, OPTIONS)) {
+            db.createTable(table, TablePolicy.VERSIONED, true);
+            Commit put = db.write(new WriteBatch()
+                    .onBehalfOf("ann", "T-17")
+                    .author(id)
+                    .put(table, bytes("k"), bytes("{}"))
+                    .put(bytes("plain"), bytes("v")));
+            db.erase(table, bytes("k"), put.sequence(), "asked", "");
+            Transaction transaction = db.transactions().begin().onBehalfOf("bob", null);
+            transaction.put(table, bytes("new"), bytes("v"));
+            transaction.delete(table, bytes("k"));
+            assertThrows(IllegalStateException.class, transaction.find(table, bytes("new"))::author);
+            Commit deleted = transaction.commit();
+
+            List<Revision> history = db.history(table, bytes("k"));
+            assertEquals("/bob", history.get(0).author());
+            assertEquals(deleted.timestamp(), history.get(0).timestamp());
+            try (Cursor scan = db.cursor(TableName.DEFAULT, KeyRange.all())) {
+                assertTrue(scan.first());
+ for (Revision each : List.of(history.get(1), scan.revision(), db.find(TableName.DEFAULT, bytes("plain")))) {
+                    assertEquals(id + "/ann#T-17", each.author());
+                    assertEquals(put.timestamp(), each.timestamp());
+                }
+            }
+        }
+        Revision unread;
+        try (BlockDb db = BlockDb.open(directory, OPTIONS)) {
+            unread = db.find(table, bytes("new"));
+        }
+        assertThrows(IOException.class, unread::author);
+        assertThrows(IllegalArgumentException.class, () -> new WriteBatch().author("app").onBehalfOf("ann", null));
+        assertThrows(IllegalArgumentException.class, () -> new WriteBatch().onBehalfOf("ann", null).author("app"));
+    }
+
+    @Test
     void versionedTablesKeepEveryRevision() throws IOException {
         TableName users = TableName.of("users");
         try (BlockDb db = BlockDb.open(directory, OPTIONS)) {

@@ -42,6 +42,7 @@ public final class LedgerState implements OpenLedger {
 
     private final VisibilityTracker publication;
     private final Duties duties = new Duties();
+    private final BlockInfoCache blocks = new BlockInfoCache(this);
 
     /** Changed under {@link #commitLock}. */
     private volatile int level;
@@ -113,6 +114,10 @@ public final class LedgerState implements OpenLedger {
     @Override
     public LsmIndex index() {
         return index;
+    }
+
+    public BlockInfoCache blocks() {
+        return blocks;
     }
 
     public OpenParts openParts() {

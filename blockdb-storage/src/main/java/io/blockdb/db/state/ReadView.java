@@ -337,6 +337,10 @@ public final class ReadView {
 
     /** Turns an index entry into a revision and reads its value. */
     public Revision revision(TableName table, byte[] key, long sequence, IndexValue value) throws IOException {
+        return read(table, key, sequence, value).in(state.blocks());
+    }
+
+    private Revision read(TableName table, byte[] key, long sequence, IndexValue value) throws IOException {
         if (value.isDelete()) {
             return new Revision(table, key, sequence, Revision.State.DELETED, null, 0, -1);
         }

@@ -72,13 +72,19 @@ public final class Batch {
         if (sequence < 1) {
             throw new IllegalArgumentException("the sequence number of an entry is at least 1, not " + sequence);
         }
-        conditions.put(key, sequence);
-        return this;
+        return condition(key, sequence);
     }
 
     /** Writes the batch only if a key is absent: never written, deleted or expired. As {@link #expect}. */
     public Batch expectAbsent(Key key) {
-        conditions.put(key, Write.ABSENT);
+        return condition(key, Write.ABSENT);
+    }
+
+    private Batch condition(Key key, long expected) {
+        Long other = conditions.putIfAbsent(key, expected);
+        if (other != null && other != expected) {
+            throw new IllegalArgumentException("the batch has another condition on " + key + ", and both cannot hold");
+        }
         return this;
     }
 

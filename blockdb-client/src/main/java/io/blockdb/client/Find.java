@@ -7,6 +7,7 @@ import io.blockdb.service.EntryDetail;
 import java.time.Instant;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +115,15 @@ public final class Find {
         Map<String, Object> changed = new TreeMap<>(parameters);
         changed.put(name, value);
         return new Find(table, changed);
+    }
+
+    /** This search, if it has groups exactly when the call returns groups. Otherwise the call would seem to find nothing. */
+    Find giving(boolean groups) {
+        if (groups != Stream.of("group_by", "sum", "min", "max").anyMatch(parameters::containsKey)) {
+            throw new IllegalArgumentException(
+                    groups ? "groups needs groupBy, sum, min or max" : "a search with groupBy, sum, min or max gives no rows: call groups");
+        }
+        return this;
     }
 
     ApiCall<PagedQuery.Page> page(EntryDetail detail, @Nullable String cursor) {

@@ -46,6 +46,9 @@ public record Scan(
         if (prefix != null && (from != null || to != null)) {
             throw new IllegalArgumentException("a scan can have a prefix or a range, not both");
         }
+        if (at != null && cut != null) {
+            throw new IllegalArgumentException("a scan can have a height or a cut, not both");
+        }
     }
 
     /** A scan without the entries that have expired since. */

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * own writes. Its commit succeeds only if nothing that it has read has changed.
  *
  * <p>The server aborts a transaction that is not ended in time, usually within 30 seconds. If a read or a write gets no
- * answer, the transaction is rolled back, and the call throws an {@link UnreachableException}.
+ * answer, the transaction is rolled back, and the call throws an {@link UnreachableException}. After a write has failed,
+ * the commit throws the same exception, so that the other writes do not take effect without it.
  *
  * <p>Threading: one thread at a time.
  */
@@ -32,6 +34,9 @@ public final class Transaction implements AutoCloseable {
     private final Function<Commit, CompletableFuture<Commit>> check;
     private boolean open = true;
 
+    /** False if it only reads, and once a commit was sent. Then a failed write changes nothing of its outcome. */
+    private boolean takesWrites = true;
+
     /** Null unless the commit is verified. */
     private final @Nullable WriteCheck verified;
 
@@ -39,6 +44,9 @@ public final class Transaction implements AutoCloseable {
 
     /** The last failure after which a new transaction may succeed, or null. */
     private @Nullable BlockDbClientException setback;
+
+    /** Why a write has failed, or null. */
+    private @Nullable RuntimeException failedWrite;
 
     /** @param check fails if a commit belongs to another database */
     Transaction(
@@ -49,6 +57,7 @@ public final class Transaction implements AutoCloseable {
         this.runner = runner;
         this.calls = runner.call(TxCalls.begin(readOnly, null, onBehalfOf));
         this.check = check;
+        this.takesWrites = !readOnly;
         this.verified = null;
     }
 
@@ -71,6 +80,10 @@ public final class Transaction implements AutoCloseable {
             Duration pause;
             try (transaction) {
                 T result = work.apply(transaction);
+                if (result instanceof Future<?> later && (!later.isDone() || hasFailed(later))) {
+                    throw new IllegalArgumentException("the work of a transaction has returned a future that has not"
+                            + " succeeded, so nothing was written: wait for it inside the work");
+                }
                 Optional<Commit> unused = transaction.commit();
                 return result;
             } catch (BlockDbClientException e) {
@@ -81,6 +94,10 @@ public final class Transaction implements AutoCloseable {
             }
             runner.pause(pause);
         }
+    }
+
+    private static boolean hasFailed(Future<?> done) {
+        return done.isCancelled() || (done instanceof CompletableFuture<?> known && known.isCompletedExceptionally());
     }
 
     /** Its id, with which {@link BlockDbClient#bundle} proves it after the commit. */
@@ -124,29 +141,35 @@ public final class Transaction implements AutoCloseable {
 
     /** Puts a key at the commit. */
     public void put(Key key, byte[] value) {
-        write(new Batch().put(key, value));
+        write(() -> new Batch().put(key, value));
     }
 
     /** Like {@link #put(Key, byte[])}; the value is the text in UTF-8. */
     public void put(Key key, String value) {
-        write(new Batch().put(key, value));
+        write(() -> new Batch().put(key, value));
     }
 
     /** Like {@link #put(Key, byte[])}, with a lifetime as in {@link Batch#put(Key, byte[], Duration)}. */
     public void put(Key key, byte[] value, Duration timeToLive) {
-        write(new Batch().put(key, value, timeToLive));
+        write(() -> new Batch().put(key, value, timeToLive));
     }
 
     /** Deletes a key of a versioned table at the commit. */
     public void delete(Key key) {
-        write(new Batch().delete(key));
+        write(() -> new Batch().delete(key));
     }
 
-    private void write(Batch one) {
-        Write write = one.writes().get(0);
-        ResponseFields unused = call(calls.write(write));
-        if (verified != null) {
-            verified.sent(write);
+    private void write(Supplier<Batch> one) {
+        checkOpen();
+        try {
+            Write write = one.get().writes().get(0);
+            ResponseFields unused = call(calls.write(write));
+            if (verified != null) {
+                verified.sent(write);
+            }
+        } catch (RuntimeException e) {
+            failedWrite = takesWrites ? e : null;
+            throw e;
         }
     }
 
@@ -183,7 +206,12 @@ public final class Transaction implements AutoCloseable {
      *     Call this method again to ask again
      */
     public Optional<Commit> commit() {
+        if (failedWrite != null) {
+            close();
+            throw failedWrite;
+        }
         checkOpen();
+        takesWrites = false;
         try {
             Optional<Commit> commit = runner.await(operation -> calls.commit(operation)
                     .thenCompose(written -> written.isEmpty()

@@ -5,13 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.Author;
 import io.blockdb.server.Server;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -112,6 +115,54 @@ class TransactionTest {
             assertThrows(RefusedException.class, () -> tx.put(ada, "2"));
             assertTrue(tx.commit().isEmpty());
         }
+    }
+
+    @Test
+    void afterAFailedWriteNothingIsCommitted() {
+        client.put(Key.of("taken"), "first");
+        List<Consumer<Transaction>> mistakes = List.of(
+                tx -> tx.put(Key.of("taken"), "second"),
+                tx -> tx.delete(Key.of("taken")),
+                tx -> tx.put(bob, new byte[0], Duration.ZERO));
+        for (Consumer<Transaction> mistake : mistakes) {
+            RuntimeException[] caught = new RuntimeException[1];
+            RuntimeException thrown = assertThrows(
+                    RuntimeException.class,
+                    () -> client.transact(tx -> {
+                        tx.put(ada, "75");
+                        caught[0] = assertThrows(RuntimeException.class, () -> mistake.accept(tx));
+                        return true;
+                    }));
+            assertEquals(caught[0], thrown);
+        }
+        assertEquals(List.of("100"), values(ada));
+    }
+
+    @Test
+    void workThatHasNotSucceededYetIsNotCommitted() {
+        for (CompletableFuture<?> rest : List.of(new CompletableFuture<>(), CompletableFuture.failedFuture(new IOException()))) {
+            assertThrows(IllegalArgumentException.class, () -> {
+                var unused = client.transact(tx -> {
+                    tx.put(ada, "75");
+                    return rest;
+                });
+            });
+        }
+        assertEquals(List.of("100"), values(ada));
+    }
+
+    @Test
+    void inputThatWouldHaveNoEffectIsRefused() {
+        Find sums = Find.in(table).sum("amount");
+        List<Runnable> calls = List.of(
+                () -> new Batch().expect(ada, 5).expectAbsent(ada),
+                () -> new Batch().expect(ada, 5).expect(ada, 6),
+                () -> client.find(sums).forEach(row -> {}),
+                () -> client.keys(sums).forEach(key -> {}),
+                () -> client.groups(Find.in(table)).forEach(group -> {}),
+                () -> new Scan(table, null, null, null, 1L, false, 1, "2"),
+                () -> client.begin(Author.parse("5f0c3a9e1b7d2c44/ann")).close());
+        calls.forEach(call -> assertThrows(IllegalArgumentException.class, call::run));
     }
 
     @Test

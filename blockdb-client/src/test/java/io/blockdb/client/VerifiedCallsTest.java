@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.client.Verdict.Caveat;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedRevision.State;
 import io.blockdb.proof.StateQuestion;
@@ -88,6 +90,48 @@ class VerifiedCallsTest {
         assertEquals(List.of("1", "DELETED"), values(verified.history(key)));
         assertFalse(verified.put(Key.of("once"), "v").existing());
         assertTrue(verified.put(Key.of("once"), "v").existing());
+    }
+
+    @Test
+    void writesNameTheirEndUser() {
+        Key key = Key.of("t", "invoice");
+        Author bob = Author.onBehalfOf("bob", null);
+        client.write(new Batch().put(key, "1").onBehalfOf("ann", "T-17"));
+        verified.write(new Batch().delete(key).onBehalfOf("ann", null));
+        boolean unused = client.transact(bob, tx -> {
+            tx.put(key, "2");
+            return true;
+        });
+        ProvedCommit last = verified.transact(bob, tx -> tx.put(key, "3")).orElseThrow();
+        long erasure = client.erase(key, last.entries().get(0).sequence(), "asked", bob);
+
+        List<String> authors = new ArrayList<>();
+        verified.history(key).forEach(revision -> authors.add(revision.author()));
+        assertEquals(List.of("/ann#T-17", "/ann", "/bob", "/bob"), authors);
+        assertEquals("/bob", client.receipt(erasure).entry().author());
+        List<String> found = new ArrayList<>();
+        verified.diff(null, AsOf.NOW, DiffQuery.of(TableName.of("t")).by("ann"), change -> found.add(new String(change.key(), UTF_8)));
+        assertEquals(List.of("invoice"), found);
+    }
+
+    @Test
+    void aWriteWithAnotherEndUserIsNotProved() {
+        Key key = Key.of("t", "framed");
+        for (List<String> lie : List.of(
+                List.of("\"ann\"", "\"eve\""),
+                List.of("T-17", "T-18"),
+                List.of(",?\"(on_behalf_of|reference)\":\"[^\"]*\"", ""))) {
+            front.doing((request, self) -> {
+                String body = new String(request.body(), UTF_8).replaceAll(lie.get(0), lie.get(1)).replace("{,", "{");
+                return self.passOn(new Front.Request(request.method(), request.path(), request.headers(), body.getBytes(UTF_8)));
+            });
+            for (Runnable write : List.<Runnable>of(
+                    () -> verified.write(new Batch().put(key, "v").onBehalfOf("ann", "T-17")),
+                    () -> verified.transact(Author.onBehalfOf("ann", "T-17"), tx -> tx.put(key, "v")))) {
+                String why = assertThrows(OutcomeUnknownException.class, write::run).getCause().getMessage();
+                assertTrue(why.contains("another end user or reference"), why);
+            }
+        }
     }
 
     @Test

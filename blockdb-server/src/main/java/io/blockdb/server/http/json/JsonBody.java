@@ -64,6 +64,9 @@ public final class JsonBody {
                 };
                 if (value != null) {
                     fields.put(name, value);
+                } else if (name.equals("on_behalf_of")) {
+                    // A client that has lost its user must not get a write without one.
+                    throw HttpProblem.invalid("on_behalf_of must be a string");
                 }
             }
             if (json.nextToken() != null) {

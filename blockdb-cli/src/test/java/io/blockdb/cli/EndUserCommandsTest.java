@@ -114,13 +114,17 @@ class EndUserCommandsTest {
         }
         assertEquals(8, authors("history k -t t").size());
 
-        String sequence = done("put other v -t t --on-behalf-of bob -o json").replaceAll("(?s).*\"sequence_number\":(\\d+).*", "$1");
+        String sequence = done("put other v -t t --on-behalf-of bob -o json")
+                .replaceAll("(?s).*\"sequence_number\":(\\d+).*", "$1");
         done("erase other --reason asked --sequence " + sequence + ANN);
         assertEquals(List.of(ann), authors("erase --list"));
 
         done("evidence k -t t --output " + temp.resolve("evidence.html"));
         String vkey = " --key " + done("key").strip();
-        for (String command : List.of("history k -t t -o table", "diff -t t", "check " + temp.resolve("evidence.html") + " -o table" + vkey)) {
+        for (String command : List.of(
+                "history k -t t -o table",
+                "diff -t t",
+                "check " + temp.resolve("evidence.html") + " -o table" + vkey)) {
             String shown = done(command);
             assertTrue(shown.contains("ann, through " + named + ", reference T-17"), shown);
         }

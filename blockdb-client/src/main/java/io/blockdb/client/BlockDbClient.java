@@ -372,7 +372,8 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** The entries that a search finds, as of one moment. Pages are fetched as in {@link #scan}. */
     public Iterable<Row> find(Find find) {
-        return () -> new PagingIterator<>(cursor -> findPage(find.giving(false), cursor).page());
+        return () -> new PagingIterator<>(
+                cursor -> findPage(find.giving(false), cursor).page());
     }
 
     /**
@@ -387,13 +388,14 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** The groups of a search with {@link Find#groupBy} or {@link Find#sum}. {@link #findPage} also has the gaps. */
     public Iterable<Hits.Group> groups(Find find) {
-        return () -> new PagingIterator<>(cursor -> findPage(find.giving(true), cursor).pageOfGroups());
+        return () -> new PagingIterator<>(
+                cursor -> findPage(find.giving(true), cursor).pageOfGroups());
     }
 
     /** Like {@link #find}, but without the values. */
     public Iterable<Key> keys(Find find) {
-        return () -> new PagingIterator<>(
-                cursor -> runner.call(find.giving(false).page(EntryDetail.KEY, cursor).map(ResultConverter::keys)));
+        return () -> new PagingIterator<>(cursor ->
+                runner.call(find.giving(false).page(EntryDetail.KEY, cursor).map(ResultConverter::keys)));
     }
 
     /** The number of entries that a search finds. The server counts them. */

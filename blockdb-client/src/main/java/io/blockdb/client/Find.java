@@ -121,7 +121,9 @@ public final class Find {
     Find giving(boolean groups) {
         if (groups != Stream.of("group_by", "sum", "min", "max").anyMatch(parameters::containsKey)) {
             throw new IllegalArgumentException(
-                    groups ? "groups needs groupBy, sum, min or max" : "a search with groupBy, sum, min or max gives no rows: call groups");
+                    groups
+                            ? "groups needs groupBy, sum, min or max"
+                            : "a search with groupBy, sum, min or max gives no rows: call groups");
         }
         return this;
     }

@@ -140,7 +140,8 @@ class TransactionTest {
 
     @Test
     void workThatHasNotSucceededYetIsNotCommitted() {
-        for (CompletableFuture<?> rest : List.of(new CompletableFuture<>(), CompletableFuture.failedFuture(new IOException()))) {
+        for (CompletableFuture<?> rest :
+                List.of(new CompletableFuture<>(), CompletableFuture.failedFuture(new IOException()))) {
             assertThrows(IllegalArgumentException.class, () -> {
                 var unused = client.transact(tx -> {
                     tx.put(ada, "75");

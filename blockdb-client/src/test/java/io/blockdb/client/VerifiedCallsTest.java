@@ -110,7 +110,11 @@ class VerifiedCallsTest {
         assertEquals(List.of("/ann#T-17", "/ann", "/bob", "/bob"), authors);
         assertEquals("/bob", client.receipt(erasure).entry().author());
         List<String> found = new ArrayList<>();
-        verified.diff(null, AsOf.NOW, DiffQuery.of(TableName.of("t")).by("ann"), change -> found.add(new String(change.key(), UTF_8)));
+        verified.diff(
+                null,
+                AsOf.NOW,
+                DiffQuery.of(TableName.of("t")).by("ann"),
+                change -> found.add(new String(change.key(), UTF_8)));
         assertEquals(List.of("invoice"), found);
     }
 
@@ -122,13 +126,18 @@ class VerifiedCallsTest {
                 List.of("T-17", "T-18"),
                 List.of(",?\"(on_behalf_of|reference)\":\"[^\"]*\"", ""))) {
             front.doing((request, self) -> {
-                String body = new String(request.body(), UTF_8).replaceAll(lie.get(0), lie.get(1)).replace("{,", "{");
-                return self.passOn(new Front.Request(request.method(), request.path(), request.headers(), body.getBytes(UTF_8)));
+                String body = new String(request.body(), UTF_8)
+                        .replaceAll(lie.get(0), lie.get(1))
+                        .replace("{,", "{");
+                return self.passOn(
+                        new Front.Request(request.method(), request.path(), request.headers(), body.getBytes(UTF_8)));
             });
             for (Runnable write : List.<Runnable>of(
                     () -> verified.write(new Batch().put(key, "v").onBehalfOf("ann", "T-17")),
                     () -> verified.transact(Author.onBehalfOf("ann", "T-17"), tx -> tx.put(key, "v")))) {
-                String why = assertThrows(OutcomeUnknownException.class, write::run).getCause().getMessage();
+                String why = assertThrows(OutcomeUnknownException.class, write::run)
+                        .getCause()
+                        .getMessage();
                 assertTrue(why.contains("another end user or reference"), why);
             }
         }

@@ -64,7 +64,7 @@ public final class Revision {
      * @hidden
      */
     @Internal
-    public Revision in(BlockInfoCache ledger) {
+    public Revision in(@Nullable BlockInfoCache ledger) {
         this.blocks = ledger;
         return this;
     }

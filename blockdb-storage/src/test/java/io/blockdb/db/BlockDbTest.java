@@ -77,7 +77,8 @@ class BlockDbTest {
             assertEquals(deleted.timestamp(), history.get(0).timestamp());
             try (Cursor scan = db.cursor(TableName.DEFAULT, KeyRange.all())) {
                 assertTrue(scan.first());
- for (Revision each : List.of(history.get(1), scan.revision(), db.find(TableName.DEFAULT, bytes("plain")))) {
+                for (Revision each :
+                        List.of(history.get(1), scan.revision(), db.find(TableName.DEFAULT, bytes("plain")))) {
                     assertEquals(id + "/ann#T-17", each.author());
                     assertEquals(put.timestamp(), each.timestamp());
                 }
@@ -88,8 +89,12 @@ class BlockDbTest {
             unread = db.find(table, bytes("new"));
         }
         assertThrows(IOException.class, unread::author);
-        assertThrows(IllegalArgumentException.class, () -> new WriteBatch().author("app").onBehalfOf("ann", null));
-        assertThrows(IllegalArgumentException.class, () -> new WriteBatch().onBehalfOf("ann", null).author("app"));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> new WriteBatch().author("app").onBehalfOf("ann", null));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> new WriteBatch().onBehalfOf("ann", null).author("app"));
     }
 
     @Test

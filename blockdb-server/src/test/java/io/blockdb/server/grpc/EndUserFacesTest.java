@@ -61,7 +61,9 @@ class EndUserFacesTest {
             settings.put("redis.port", Integer.toString(redisPort));
             cluster.growTo(2, as("admin"));
             server = cluster.member(1);
-            ShardedServers.await("the new member has its keys", () -> server.get("/api/v1/ledger/checkpoints", as("admin")).status() == 200);
+            ShardedServers.await(
+                    "the new member has its keys",
+                    () -> server.get("/api/v1/ledger/checkpoints", as("admin")).status() == 200);
             return cluster;
         }
     }
@@ -179,7 +181,8 @@ class EndUserFacesTest {
             String table = table("refused");
             for (String bad : List.of(
                     "\"on_behalf_of\":\"\"",
-                    "\"on_behalf_of\":7", "\"on_behalf_of\":null",
+                    "\"on_behalf_of\":7",
+                    "\"on_behalf_of\":null",
                     "\"reference\":\"T-17\"",
                     "\"on_behalf_of\":\"" + ids.get("admin") + "/ann\"",
                     "\"on_behalf_of\":\"ann\\u0000x\"")) {

@@ -102,7 +102,7 @@ public final class Components implements Closeable {
         SystemTableWriter own = operations -> writePath.system(operations, "");
         this.signing = new SigningService(directory, options, state, own, replication, state.duties());
         this.provers = new TableProvers(directory, options, state, signing, own, replication);
-        this.blocks = state.blocks();
+        this.blocks = new BlockInfoCache(state);
         this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
         this.erasures =
                 new ErasureOperations(state, directory, options.environment().fileSystem());

@@ -28,7 +28,7 @@ public final class BlockInfoCache {
     private record Run(
             BlockInfo block, long number, @Nullable String author) {}
 
-    BlockInfoCache(LedgerState state) {
+    public BlockInfoCache(LedgerState state) {
         this.state = state;
     }
 

@@ -442,7 +442,8 @@ public final class KeyCursor implements Closeable {
         }
         return found.isSalted()
                 ? view.revision(table, key(), sequence, found)
-                : new Revision(table, key(), sequence, Revision.State.PRESENT, value(), found.expiresAt(), -1).in(view.state().blocks());
+                : new Revision(table, key(), sequence, Revision.State.PRESENT, value(), found.expiresAt(), -1)
+                        .in(view.blocks());
     }
 
     /** The length of the value, which is not read for this. Requires {@link #valid}. */

@@ -42,7 +42,6 @@ public final class LedgerState implements OpenLedger {
 
     private final VisibilityTracker publication;
     private final Duties duties = new Duties();
-    private final BlockInfoCache blocks = new BlockInfoCache(this);
 
     /** Changed under {@link #commitLock}. */
     private volatile int level;
@@ -114,10 +113,6 @@ public final class LedgerState implements OpenLedger {
     @Override
     public LsmIndex index() {
         return index;
-    }
-
-    public BlockInfoCache blocks() {
-        return blocks;
     }
 
     public OpenParts openParts() {

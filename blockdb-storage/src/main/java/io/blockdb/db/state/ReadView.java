@@ -48,8 +48,11 @@ public final class ReadView {
     /** Receives the length of a value before it is read from the ledger. */
     private final IntConsumer announced;
 
+    /** Gives revisions their authors and times. Null in a view that the engine reads itself. */
+    private final @Nullable BlockInfoCache blocks;
+
     public ReadView(LedgerState state, long entries, long timeMicros, @Nullable CorruptionException missing) {
-        this(state, entries, timeMicros, missing, length -> {});
+        this(state, entries, timeMicros, missing, length -> {}, null);
     }
 
     private ReadView(
@@ -57,7 +60,9 @@ public final class ReadView {
             long entries,
             long timeMicros,
             @Nullable CorruptionException missing,
-            IntConsumer announced) {
+            IntConsumer announced,
+            @Nullable BlockInfoCache blocks) {
+        this.blocks = blocks;
         this.announced = announced;
         this.state = state;
         this.entries = entries;
@@ -100,12 +105,22 @@ public final class ReadView {
 
     /** A view of another number of entries, at another time. */
     public ReadView at(long visible, long micros) {
-        return new ReadView(state, visible, micros, missing, announced);
+        return new ReadView(state, visible, micros, missing, announced, blocks);
     }
 
     /** The same view with a listener that receives the length of a value before it is read from the ledger. */
     public ReadView announcing(IntConsumer listener) {
-        return new ReadView(state, entries, timeMicros, missing, listener);
+        return new ReadView(state, entries, timeMicros, missing, listener, blocks);
+    }
+
+    /** The same view, whose revisions know their authors and times. */
+    ReadView with(BlockInfoCache known) {
+        return new ReadView(state, entries, timeMicros, missing, announced, known);
+    }
+
+    @Nullable
+    BlockInfoCache blocks() {
+        return blocks;
     }
 
     /** Whether the view has entries and needs nothing from a damaged part of the ledger. */
@@ -337,7 +352,7 @@ public final class ReadView {
 
     /** Turns an index entry into a revision and reads its value. */
     public Revision revision(TableName table, byte[] key, long sequence, IndexValue value) throws IOException {
-        return read(table, key, sequence, value).in(state.blocks());
+        return read(table, key, sequence, value).in(blocks);
     }
 
     private Revision read(TableName table, byte[] key, long sequence, IndexValue value) throws IOException {

@@ -18,7 +18,7 @@ public final class ReadViewFactory {
     }
 
     public ReadView now() {
-        return new ReadView(state, state.published().entries(), clock.micros(), state.damage());
+        return new ReadView(state, state.published().entries(), clock.micros(), state.damage()).with(blocks);
     }
 
     /**
@@ -36,14 +36,15 @@ public final class ReadViewFactory {
     public Moment present() {
         VisibilityTracker.PublishedState seen = state.published();
         long now = clock.micros();
-        return new Moment(new ReadView(state, seen.entries(), now, state.damage()), seen.blocks() - 1, now, blocks);
+        return new Moment(
+                new ReadView(state, seen.entries(), now, state.damage()).with(blocks), seen.blocks() - 1, now, blocks);
     }
 
     /** As {@code BlockDb.snapshotAt}. */
     public Moment at(long height) throws IOException {
         BlockInfo block = blocks.at(height);
         return new Moment(
-                new ReadView(state, block.firstSequence() + block.entryCount(), clock.micros(), null),
+                new ReadView(state, block.firstSequence() + block.entryCount(), clock.micros(), null).with(blocks),
                 height,
                 block.timestamp(),
                 blocks);
@@ -55,7 +56,7 @@ public final class ReadViewFactory {
         if (entries < 0 || entries > seen) {
             throw new IllegalArgumentException("there are " + seen + " entries, not " + entries);
         }
-        ReadView view = new ReadView(state, entries, clock.micros(), null);
+        ReadView view = new ReadView(state, entries, clock.micros(), null).with(blocks);
         BlockInfo block = entries == 0 ? null : blocks.of(entries - 1);
         return block == null
                 ? new Moment(view, -1, 0, blocks)

@@ -9,12 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.TableName;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
+import io.blockdb.db.BackupEncryption;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.copies.BucketPolicy;
 import io.blockdb.testing.FakeS3;
 import io.blockdb.testing.S3Server;
 import java.io.IOException;
@@ -106,8 +108,27 @@ final class ContinuousRestoreTest {
         assertHas(run(1, "backup", "verify", url), "steps/0000000/000/000/000", "checksum mismatch");
     }
 
-    @Test
-    void aSalvageListsWhatIsLost() throws IOException {
+    @Test void anEncryptedBackupNeedsItsKey() throws IOException {
+ String file = temp.resolve("backup.key").toString();
+ String other = temp.resolve("other.key").toString();
+ assertHas(run(2, "backup", "new-key", file, "--replace"), "does not exist");
+ assertHas(run(0, "backup", "new-key", file), "another place", "the backup is lost");
+ assertHas(run(2, "backup", "new-key", file), "--replace");
+ assertHas(run(0, "backup", "new-key", other, "--output", "json"), "\"key_id\":");
+ String encrypted = s3.url(name, "encrypted");
+ BackupEncryption keys = BackupEncryption.read(Path.of(file));
+ new ContinuousBackup(Buckets.open(encrypted, S3Server.VARIABLES), keys, BucketPolicy.of(Duration.ZERO), () -> "test", List.of(db.shardBackups()), () -> List.of(db.snapshot().height())).copy();
+ run(0, "backup", "new-key", file, "--replace");
+
+ assertHas(run(1, "backup", "verify", encrypted), "is encrypted", "--backup-key");
+ assertHas(run(1, "restore", encrypted, "--backup-key", other), "needs the key " + keys.ids().get(0));
+ assertHas(run(1, "restore", url, "--backup-key", file), "is not encrypted");
+ assertFalse(Files.exists(cli.directory()));
+ run(0, "backup", "verify", encrypted, "--backup-key", file);
+ run(0, "restore", encrypted, "--backup-key", file);
+ assertHas(run(0, "get", "key"), "first"); }
+
+ @Test void aSalvageListsWhatIsLost() throws IOException {
         db.put(PEOPLE, "ann".getBytes(UTF_8), KEY);
         writer(url).copy();
         s3.lose(

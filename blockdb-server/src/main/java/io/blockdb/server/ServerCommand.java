@@ -3,6 +3,7 @@ package io.blockdb.server;
 import io.blockdb.access.Principal;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.server.config.AuthSettings;
+import io.blockdb.server.config.BackupSettings;
 import io.blockdb.server.config.ConfigException;
 import io.blockdb.server.config.ConfigReader;
 import io.blockdb.server.config.FileDescriptorBudget;
@@ -113,6 +114,7 @@ final class ServerCommand {
         if (certificates != null) {
             certificates.warnings(Instant.now()).forEach(warning -> err.println("Warning: " + warning));
         }
+        BackupSettings.encryption(new JoinFiles(config.get(DatabaseSettings.DATA_DIR)).applyTo(config));
         if (task == ServerArguments.Task.CHECK_CONFIG) {
             out.println("The settings are valid" + (loaded.file() == null ? "" : ": " + loaded.file()));
             return ServerExitCode.DONE;

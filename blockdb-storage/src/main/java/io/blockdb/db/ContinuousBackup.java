@@ -47,8 +47,11 @@ public final class ContinuousBackup {
 
     /** Likewise, for a writer that has a name of its own. */
     public ContinuousBackup(
-            Bucket bucket, BucketPolicy policy, BackupHost host, List<BackupShard> shards, BackupSource.Cuts cuts) {
-        this.objects = BucketObjects.forWriting(bucket);
+            Bucket bucket, BucketPolicy policy, BackupHost host, List<BackupShard> shards, BackupSource.Cuts cuts) { this(bucket, BackupEncryption.NONE, policy, host, shards, cuts); }
+
+ /** Likewise, for a backup that may be encrypted. */
+ public ContinuousBackup(Bucket bucket, BackupEncryption keys, BucketPolicy policy, BackupHost host, List<BackupShard> shards, BackupSource.Cuts cuts) {
+ this.objects = BucketObjects.forWriting(bucket, keys);
         SourceLedgers ledgers = new SourceLedgers(shards, cuts, bucket.url());
         this.writer = new BucketWriter(objects, ledgers, policy, host);
         this.maintenance = new BucketMaintenance(objects, ledgers, writer, policy, host);
@@ -69,7 +72,10 @@ public final class ContinuousBackup {
         return objects.isBackup();
     }
 
-    /** Lets another writer begin at once. */
+    /** Throws if this writer could not read the newest objects, because its key is missing or wrong. Writes nothing. */
+ public void requireKey() throws IOException { writer.requireKey(); }
+
+ /** Lets another writer begin at once. */
     public void release() throws IOException {
         writer.release();
     }
@@ -118,7 +124,7 @@ public final class ContinuousBackup {
 
     /** Whether a bucket has a continuous backup. */
     public static boolean isIn(Bucket bucket) throws IOException {
-        return BucketObjects.forWriting(bucket).isBackup();
+        return BucketObjects.forWriting(bucket, BackupEncryption.NONE).isBackup();
     }
 
     /**
@@ -136,7 +142,11 @@ public final class ContinuousBackup {
     public static BucketReport verify(
             Bucket bucket, List<CheckpointVerifier> trusted, CopyProgress progress, Consumer<String> notes)
             throws IOException {
-        return new BucketAudit(BucketObjects.forReading(bucket, notes), trusted, false, progress).verify();
+        return verify(bucket, BackupEncryption.NONE, trusted, progress, notes); }
+
+ /** Likewise, for a backup that may be encrypted. */
+ public static BucketReport verify(Bucket bucket, BackupEncryption keys, List<CheckpointVerifier> trusted, CopyProgress progress, Consumer<String> notes) throws IOException {
+ return new BucketAudit(BucketObjects.forReading(bucket, keys, notes), trusted, false, progress).verify();
     }
 
     /**
@@ -169,8 +179,11 @@ public final class ContinuousBackup {
             CopyProgress progress,
             Consumer<String> notes)
             throws IOException {
-        return new BucketRestore(
-                        BucketObjects.forReading(bucket, notes),
+        return restore(bucket, BackupEncryption.NONE, directory, options, request, progress, notes); }
+
+ /** Likewise, for a backup that may be encrypted. */
+ public static RestoreResult restore(Bucket bucket, BackupEncryption keys, Path directory, Options options, RestoreRequest request, CopyProgress progress, Consumer<String> notes) throws IOException {
+ return new BucketRestore(BucketObjects.forReading(bucket, keys, notes),
                         request,
                         directory,
                         options,

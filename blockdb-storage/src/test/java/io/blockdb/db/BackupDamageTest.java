@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Objects of a continuous backup are lost. A writer repairs them, or a salvage names exactly the loss. */
@@ -64,9 +65,7 @@ class BackupDamageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void aWriterRepairsEachObject(int shards) throws IOException {
-        try (BackupScene scene = new BackupScene(shards).withAllKindsOfObjects()) {
+    @CsvSource({"1,false", "2,false", "1,true", "2,true"}) void aWriterRepairsEachObject(int shards, boolean encrypted) throws IOException { try (BackupScene scene = new BackupScene(shards, encrypted).withAllKindsOfObjects()) {
             forEachObjectAndHarm(scene, (name, harm) -> {
                 MemoryBucket bucket = scene.bucket.copy();
                 harm.apply(bucket, name, scene.random);
@@ -79,9 +78,7 @@ class BackupDamageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void aSalvageNamesExactlyWhatEachObjectHad(int shards) throws IOException {
-        try (BackupScene scene = new BackupScene(shards).withAllKindsOfObjects()) {
+    @CsvSource({"1,false", "2,false", "1,true", "2,true"}) void aSalvageNamesExactlyWhatEachObjectHad(int shards, boolean encrypted) throws IOException { try (BackupScene scene = new BackupScene(shards, encrypted).withAllKindsOfObjects()) {
             forEachObjectAndHarm(scene, (name, harm) -> {
                 MemoryBucket bucket = scene.bucket.copy();
                 harm.apply(bucket, name, scene.random);
@@ -175,10 +172,8 @@ class BackupDamageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    @Tag("full")
-    void aWriterRepairsManyObjectsAtOnceAndStillErases(int shards) throws IOException {
-        try (BackupScene scene = new BackupScene(shards, Duration.ofDays(20), 12_000)) {
+    @CsvSource({"1,false", "2,false", "2,true"}) @Tag("full") void aWriterRepairsManyObjectsAtOnceAndStillErases(int shards, boolean encrypted) throws IOException {
+        try (BackupScene scene = new BackupScene(shards, Duration.ofDays(20), 12_000, encrypted)) {
             ContinuousBackup writer = scene.backup;
             scene.work(8, Duration.ofMinutes(11));
             for (int round = 0; round < Sample.size("blockdb.backup.rounds", 4, 10); round++) {

@@ -31,6 +31,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -55,7 +57,8 @@ final class BackupScene implements AutoCloseable {
     private final List<BackupShard> sources = new ArrayList<>();
     private final List<BlockDb> opened = new ArrayList<>();
     private final BucketPolicy policy;
-    private ShardLayout layout;
+    KeyFile keyFile = KeyFile.NONE;
+ private ShardLayout layout;
     private int keys;
 
     /** An erasable value. Its bytes are random, so that no compression hides them. */
@@ -76,7 +79,12 @@ final class BackupScene implements AutoCloseable {
         this(count, LOCK, 1 << 20);
     }
 
-    BackupScene(int count, Duration lock, int packBytes) throws IOException {
+    BackupScene(int count, boolean encrypted) throws IOException { this(count, LOCK, 1 << 20, encrypted); }
+
+ BackupScene(int count, Duration lock, int packBytes) throws IOException { this(count, lock, packBytes, false); }
+
+ BackupScene(int count, Duration lock, int packBytes, boolean encrypted) throws IOException {
+ keyFile = encrypted ? keyFile.withNewKey(random) : keyFile;
         policy = new BucketPolicy(lock, clock, 2, packBytes, 2);
         List<VerifierKey> first = new ArrayList<>();
         for (int shard = 0; shard < count; shard++) {
@@ -108,14 +116,11 @@ final class BackupScene implements AutoCloseable {
         return opened.get(opened.size() - 1);
     }
 
-    ContinuousBackup writer(Bucket to) {
+    ContinuousBackup writer(Bucket to) throws IOException {
         return writer(to, () -> "original");
     }
 
-    ContinuousBackup writer(Bucket to, BackupHost host) {
-        return new ContinuousBackup(
-                to,
-                policy,
+    ContinuousBackup writer(Bucket to, BackupHost host) throws IOException { return new ContinuousBackup( to, keyFile.read(), policy,
                 host,
                 sources,
                 () -> shards.stream().map(db -> db.snapshot().height()).toList());
@@ -213,16 +218,25 @@ final class BackupScene implements AutoCloseable {
 
     /** Demands that a bucket has all blocks, signed, and no version with an erased value. */
     void assertWhole(MemoryBucket in) throws IOException {
-        assertEquals(blocks(), blocks(ContinuousBackup.verify(in, trusted(), QUIET)));
-        erased.forEach(secret -> assertEquals(List.of(), in.having(secret.bytes)));
-    }
+        assertEquals(blocks(), blocks(verify(in))); erased.forEach(secret -> assertEquals(List.of(), in.having(secret.bytes, keyFile))); }
 
-    Restored restore(Bucket from, RestoreRequest.Mode mode) throws IOException {
+ BucketReport verify(Bucket in) throws IOException { return ContinuousBackup.verify(in, keyFile.read(), trusted(), QUIET, note -> {}); }
+
+    /** The names of the objects that a restore reads. */
+ Set<String> objectsOfARestore() throws IOException {
+ Set<String> read = new ConcurrentSkipListSet<>();
+ MemoryBucket watched = bucket.copy();
+ watched.hook((verb, name) -> { if (verb.equals("get")) { read.add(name); } });
+ restore(watched, RestoreRequest.Mode.STRICT);
+ read.retainAll(bucket.names(""));
+ return read; }
+
+ Restored restore(Bucket from, RestoreRequest.Mode mode) throws IOException {
         return restore(from, new MemoryFileSystem(), new RestoreRequest(trusted(), null, null, mode));
     }
 
     Restored restore(Bucket from, MemoryFileSystem files, RestoreRequest request) throws IOException {
-        RestoreResult result = ContinuousBackup.restore(from, RESTORED, options(files), request, QUIET, note -> {});
+        RestoreResult result = ContinuousBackup.restore(from, keyFile.read(), RESTORED, options(files), request, QUIET, note -> {});
         List<Map<String, String>> lost = new ArrayList<>();
         Path list = RESTORED.resolve(RestoreResult.LOST);
         for (String line : files.exists(list)

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Bucket.Version;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -92,16 +93,22 @@ final class MemoryBucket implements Bucket {
     }
 
     /** The names of which any version has some bytes. */
-    synchronized List<String> having(byte[] bytes) {
-        String wanted = new String(bytes, ISO_8859_1);
-        return objects.keySet().stream()
-                .filter(name -> objects.get(name).stream()
-                        .anyMatch(version ->
-                                version.content != null && new String(version.content, ISO_8859_1).contains(wanted)))
-                .toList();
-    }
+    List<String> having(byte[] bytes) { return having(bytes, KeyFile.NONE); }
 
-    private Map<String, List<Stored>> below(String prefix, String after) {
+ /** Likewise, for somebody who has the keys. Nobody can read a damaged object. */
+ synchronized List<String> having(byte[] bytes, KeyFile keys) {
+ String wanted = new String(bytes, ISO_8859_1);
+ return objects.keySet().stream().filter(name -> objects.get(name).stream().anyMatch(version -> version.content != null && text(keys, name, version.content).contains(wanted))).toList(); }
+
+ private static String text(KeyFile keys, String name, byte[] content) {
+ try { return new String(keys.decrypt(name, content), ISO_8859_1); } catch (GeneralSecurityException | RuntimeException damaged) { return ""; } }
+
+ /** Changes the current version, as a disk does. */
+ synchronized void change(String name, byte[] content) { Stored old = objects.get(name).get(0); objects.get(name).set(0, new Stored(old.id, content, old.time, old.lockedUntil)); }
+
+ synchronized byte[] content(String name) { return find(name, null).content.clone(); }
+
+ private Map<String, List<Stored>> below(String prefix, String after) {
         boolean first = after.compareTo(prefix) < 0;
         return objects.subMap(first ? prefix : after, first, prefix + Character.MAX_VALUE, false);
     }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 /** {@code backup}: copies the database into a directory, checked as it is written. */
 @Command(
         name = "backup",
-        subcommands = BackupVerifyCommand.class,
+        subcommands = {BackupVerifyCommand.class, BackupNewKeyCommand.class},
         description = "Copy the database to a directory, or bring a backup up to date.",
         footer = {
             "",

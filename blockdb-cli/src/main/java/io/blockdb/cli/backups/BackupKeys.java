@@ -1,10 +1,13 @@
 package io.blockdb.cli.backups;
 
 import io.blockdb.cli.proofs.TrustedKeys;
+import io.blockdb.db.BackupEncryption;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,7 +16,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say whose signatures prove a backup. */
+/** The options that say whose signatures prove a backup, and what decrypts it. */
 final class BackupKeys {
     @Option(
             names = "--key",
@@ -28,7 +31,14 @@ final class BackupKeys {
             description = "How many of the signers must have signed; default: 1.")
     private @Nullable Integer threshold;
 
-    private int threshold() {
+    @Option(names = "--backup-key", paramLabel = "FILE", description = "The key file of an encrypted continuous backup.")
+ private @Nullable Path keyFile;
+
+ boolean hasKeyFile() { return keyFile != null; }
+
+ BackupEncryption encryption() throws IOException { return keyFile == null ? BackupEncryption.NONE : BackupEncryption.read(keyFile); }
+
+ private int threshold() {
         if (threshold != null && signers.isEmpty()) {
             throw new UsageException("--threshold needs --key: it says how many of those signers must have signed");
         }

@@ -120,7 +120,8 @@ public final class RestoreCommand extends BaseCommand {
         Path directory = root().directory();
         if (place.isContinuous(session())) {
             restoreContinuous(place, directory, format);
-        } else if (salvage) {
+        } else if (keys.hasKeyFile()) { throw new UsageException("--backup-key needs a continuous backup, and " + Text.printable(place.text()) + " is none");
+ } else if (salvage) {
             throw new UsageException("--salvage needs a continuous backup. For a damaged copy, use 'verify --repair'");
         } else if (at != null) {
             throw new UsageException("--at needs a continuous backup. To read the past of this one, use --at with"
@@ -193,8 +194,7 @@ public final class RestoreCommand extends BaseCommand {
         RestoreResult result = restore(
                 directory,
                 bar -> ContinuousBackup.restore(
-                        place.bucket(session()),
-                        directory,
+                        place.bucket(session()), keys.encryption(), directory,
                         root().options(),
                         request,
                         BackupLocation.progress(bar),

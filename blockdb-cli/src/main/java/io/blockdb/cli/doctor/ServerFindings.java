@@ -38,6 +38,7 @@ final class ServerFindings {
             findings.add(Finding.ok(
                     SECTION, "TLS", "not used: others on the network can read and change what is" + " sent"));
         }
+        findings.addAll(BackupFindings.ofKey(SECTION, health.backupKey()));
         findings.addAll(DutyFindings.of(server, health));
         return true;
     }

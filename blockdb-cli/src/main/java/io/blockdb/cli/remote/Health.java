@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param entries number of its entries
  * @param time the time from which it counts lifetimes, in microseconds since the Unix epoch
  * @param duties its background work; empty if it is of an older release
+ * @param backupKey the id of the key that encrypts its continuous backup, or null
  */
 public record Health(
         String status,
@@ -30,7 +31,7 @@ public record Health(
         long height,
         long entries,
         long time,
-        List<ReportedDuty> duties) {
+        List<ReportedDuty> duties, @Nullable String backupKey) {
     /**
      * As {@link DutyStatus}. The state is text, because a newer server may know more states.
      *
@@ -106,6 +107,6 @@ public record Health(
                         fields.number("blockchain_height"),
                         fields.number("total_records", 0),
                         time(fields),
-                        ReportedDuty.allOf(fields)));
+                        ReportedDuty.allOf(fields), fields.has("backup") ? fields.object("backup").textOrNull("key_id") : null));
     }
 }

@@ -1,16 +1,20 @@
 package io.blockdb.server.config;
 
 import static io.blockdb.settings.SettingTypes.ANY_TEXT;
+import static io.blockdb.settings.SettingTypes.PATH_OR_NONE;
 import static io.blockdb.settings.SettingTypes.orNone;
 import static io.blockdb.settings.SettingTypes.time;
 
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
+import io.blockdb.db.BackupEncryption;
 import io.blockdb.io.UserPath;
 import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.settings.Setting;
 import io.blockdb.settings.SettingTable;
 import io.blockdb.settings.SettingValues;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -39,7 +43,19 @@ public final class BackupSettings {
                     "How long nobody can delete a pack (S3 Object Lock), such as \"365d\". The server renews the locks. Objects that",
                     "a pack will replace are locked for less time, and erasable values never.");
 
-    private BackupSettings() {}
+    public static final Setting<Optional<Path>> KEY_FILE = TABLE.declare("key_file", PATH_OR_NONE, "")
+ .flag("--backup-key")
+ .outbound()
+ .help("File with the keys that encrypt the backup, from 'blockdb-cli backup new-key'. Begin at a new url, and give all",
+ "members the same file. Keep a copy in another place: without it the backup is lost.");
+
+ private BackupSettings() {}
+
+ /** Reads the keys that the settings name. */
+ public static BackupEncryption encryption(SettingValues values) throws IOException {
+ Path file = values.get(KEY_FILE).orElse(null);
+ try { return file == null ? BackupEncryption.NONE : BackupEncryption.read(file); }
+ catch (FileSystemException e) { throw new IOException("backup.key_file: " + file + " is missing, or this user may not read it", e); } }
 
     /** What is wrong with the URL, or null. */
     static @Nullable String problem(SettingValues values) {
@@ -57,7 +73,8 @@ public final class BackupSettings {
             if (backup.startsWith(data) || data.startsWith(backup)) {
                 return "must be a directory outside the data directory, on another disk";
             }
-            return values.get(LOCK).isZero() ? null : "must be an S3 bucket, because backup.lock is set";
+            if (values.get(KEY_FILE).filter(key -> key.toAbsolutePath().normalize().startsWith(backup)).isPresent()) { return "must not contain backup.key_file"; }
+ return values.get(LOCK).isZero() ? null : "must be an S3 bucket, because backup.lock is set";
         } catch (IllegalArgumentException wrong) {
             return "is wrong: " + wrong.getMessage();
         }

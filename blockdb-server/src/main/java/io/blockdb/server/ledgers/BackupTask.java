@@ -3,6 +3,7 @@ package io.blockdb.server.ledgers;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
+import io.blockdb.db.BackupEncryption;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
@@ -63,6 +64,7 @@ public final class BackupTask implements AutoCloseable {
     private final Node node;
     private final Duration interval;
     private final Bucket dataDirectory;
+ private final String keyId;
 
     /** Null if the settings name no bucket. */
     private final @Nullable ContinuousBackup backup;
@@ -130,7 +132,9 @@ public final class BackupTask implements AutoCloseable {
         this.node = node;
         this.interval = config.get(BackupSettings.INTERVAL);
         this.dataDirectory = Buckets.open(directory.toString(), Map.of());
-        this.host = new NodeBackupHost(node, config.clustered(), directory, bucket == null ? "" : bucket.url());
+        BackupEncryption keys = readKeys(config);
+ this.keyId = keys.ids().stream().findFirst().orElse("");
+ this.host = new NodeBackupHost(node, config.clustered(), directory, bucket == null ? "" : bucket.url(), keyId);
         this.copying = duty("backup", "writing the continuous backup", this::round)
                 .overdueAfter(Duration.ofHours(1))
                 .behind("seconds", () -> lag().toSeconds());
@@ -158,7 +162,7 @@ public final class BackupTask implements AutoCloseable {
         this.backup = bucket == null
                 ? null
                 : new ContinuousBackup(
-                        bucket, BucketPolicy.of(config.get(BackupSettings.LOCK)), host, shards, feed.cuts());
+                        bucket, keys, BucketPolicy.of(config.get(BackupSettings.LOCK)), host, shards, feed.cuts());
         all.forEach(duties.ofServer()::add);
         if (backup != null) {
             Duty.start("backup-maintenance", null, List.of(erasing, locking, packing));
@@ -167,7 +171,13 @@ public final class BackupTask implements AutoCloseable {
         }
     }
 
-    private @Nullable String finding(Function<BucketMaintenance, @Nullable String> question) {
+    /** The start has checked the file. If it has gone since then, nothing is uploaded. */
+ private BackupEncryption readKeys(ServerConfig config) { try { return BackupSettings.encryption(config); } catch (IOException e) { stopped = e.getMessage() + ". Then start the server again"; return BackupEncryption.NONE; } }
+
+ /** The id of the key that encrypts the backup; empty if there is none. */
+ public String keyId() { return keyId; }
+
+ private @Nullable String finding(Function<BucketMaintenance, @Nullable String> question) {
         return backup != null && leads ? question.apply(backup.maintenance()) : null;
     }
 
@@ -362,12 +372,11 @@ public final class BackupTask implements AutoCloseable {
         return StepResult.DONE;
     }
 
-    /** A follower also looks until it has seen the backup once, so that it can miss it as the next leader. */
+    /** A follower also looks until it has seen the backup once, so that it can miss it, or its key, before it leads. */
     private void follow(ContinuousBackup writer) throws IOException {
         if (!closing && waiting.get() > 0) {
             writer.follow();
-        } else if (!closing && !host.hasSeenBackup() && writer.exists()) {
-            host.rememberBackup();
+        } else if (!closing && !host.hasSeenBackup() && writer.exists()) { writer.requireKey(); host.rememberBackup();
         }
     }
 

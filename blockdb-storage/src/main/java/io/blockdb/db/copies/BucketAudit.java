@@ -69,7 +69,8 @@ public final class BucketAudit implements BucketScanner.Sink {
         this.trusted = trusted;
         this.salvage = salvage;
         this.progress = progress;
-        this.catalog = new PackCatalog(objects);
+        new BucketMark(objects).read();
+ this.catalog = new PackCatalog(objects);
         findNewest();
     }
 

@@ -278,11 +278,7 @@ final class BucketFormat {
         if (head.u8() != kind) {
             throw head.corrupt(1, "expected an object of kind " + (char) kind);
         }
-        int version = head.u8();
-        if (version != PLAIN && version != PACKED) {
-            throw new UnsupportedFormatException(
-                    name + " has format " + version + " of a newer version; this one reads formats up to " + PACKED);
-        }
+        checkVersion(name, head.u8());
         boolean compressed = head.u8() != 0;
         int length = head.length32("content");
         if (length > limit) {
@@ -294,7 +290,14 @@ final class BucketFormat {
                 : head;
     }
 
-    private static int crc(byte[] bytes, int length) {
+    /** Takes the version of an object that is not encrypted. */
+    static void checkVersion(String name, int version) throws UnsupportedFormatException {
+        if (version != PLAIN && version != PACKED) {
+            throw new UnsupportedFormatException(name + " has format " + version + " of a newer version of BlockDB");
+        }
+    }
+
+    static int crc(byte[] bytes, int length) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, length);
         return (int) crc.getValue();

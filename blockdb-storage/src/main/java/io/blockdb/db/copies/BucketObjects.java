@@ -6,12 +6,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Bucket.Version;
+import io.blockdb.db.BackupEncryption;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.copies.BucketFormat.Point;
 import io.blockdb.db.copies.BucketFormat.Step;
 import io.blockdb.db.copies.BucketFormat.Values;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,7 +49,7 @@ public final class BucketObjects {
     static final String VALUES = "values/";
     static final int PAGE = 1000;
 
-    private static final String MARK = "CONTINUOUS";
+    
     private static final Pattern NUMBERED =
             Pattern.compile("[a-z]+/(?:\\w+/)?([0-9]{7}(?:/[0-9]{3}){3})(?:-[0-9]{9})?");
 
@@ -59,6 +61,7 @@ public final class BucketObjects {
     private static final long FIRST_POINT = 9_999_999_999_999_999L;
 
     private final Bucket bucket;
+    private final BucketCipher cipher;
     private final AtomicLong bytesRead = new AtomicLong();
 
     /** Null for a writer. Its duty repeats what fails, and it replaces an object that is hidden. */
@@ -89,13 +92,13 @@ public final class BucketObjects {
         private static final long serialVersionUID = 1L;
     }
 
-    private BucketObjects(Bucket bucket, @Nullable RequestRetry retry) {
-        this.bucket = bucket;
+    private BucketObjects(Bucket bucket, BackupEncryption keys, @Nullable RequestRetry retry) {
+ this.bucket = bucket;
+ this.cipher = new BucketCipher(keys, bucket.url());
         this.retry = retry;
     }
 
-    public static BucketObjects forWriting(Bucket bucket) {
-        return new BucketObjects(bucket, null);
+    public static BucketObjects forWriting(Bucket bucket, BackupEncryption keys) { return new BucketObjects(bucket, keys, null);
     }
 
     /**
@@ -103,15 +106,16 @@ public final class BucketObjects {
      *
      * @param notes gets a message when it begins to wait
      */
-    public static BucketObjects forReading(Bucket bucket, Consumer<String> notes) {
-        return new BucketObjects(bucket, new RequestRetry(notes));
+    public static BucketObjects forReading(Bucket bucket, BackupEncryption keys, Consumer<String> notes) { return new BucketObjects(bucket, keys, new RequestRetry(notes));
     }
 
     Bucket bucket() {
         return bucket;
     }
 
-    String url() {
+    BucketCipher cipher() { return cipher; }
+
+ String url() {
         return bucket.url();
     }
 
@@ -306,6 +310,10 @@ public final class BucketObjects {
     }
 
     private byte[] read(String name, @Nullable String version, int limit) throws IOException {
+ return cipher.decrypt(name, 0, readStored(name, version, limit)); }
+
+ /** Reads an object without decrypting it. */
+ byte[] readStored(String name, @Nullable String version, int limit) throws IOException {
         byte[] object = fetch(name, version, 0, () -> Optional.ofNullable(bucket.read(name, version, limit)))
                 .bytes();
         if (object == null) {
@@ -482,7 +490,7 @@ public final class BucketObjects {
 
     /** Whether a continuous backup was begun here. Its mark is not locked, so the other objects count too. */
     public boolean isBackup() throws IOException {
-        if (names(MARK, "", 1).contains(MARK)) {
+        if (names(BucketMark.NAME, "", 1).contains(BucketMark.NAME)) {
             return true;
         }
         for (String prefix : List.of(POINTS, STEPS, PackRange.PACKS)) {
@@ -495,23 +503,19 @@ public final class BucketObjects {
 
     // ---- Writing
 
-    /** Claims an empty bucket, and tests that it refuses a second write. Two writers rely on that. */
-    void mark() throws IOException {
-        List<String> other = isBackup() ? List.of() : bucket.list("", "", 1);
-        if (!other.isEmpty() && !isBackup()) {
-            throw new BackupRefusedException(url() + " is not empty and not a continuous backup: it has " + other.get(0)
-                    + ". Choose another prefix or directory");
-        }
-        if (bucket.put(MARK, "A continuous backup of BlockDB.\n".getBytes(UTF_8))
-                && bucket.put(MARK, "This server overwrites objects.\n".getBytes(UTF_8))) {
-            throw new BackupRefusedException(url() + " overwrites objects although a request forbids that"
-                    + " (If-None-Match). Use an S3 server with conditional writes");
-        }
-    }
-
     /** @throws IOException also if another writer was first */
     void put(String name, byte[] object, @Nullable Instant lockedUntil) throws IOException {
-        if (!bucket.put(name, object, lockedUntil)) {
+ store(name, cipher.encrypt(name, 0, object), lockedUntil); }
+
+ /** Joins the parts of a pack, and empties their list to free the memory. Otherwise as {@link #put}. */
+ void putPack(String name, List<byte[]> parts, @Nullable Instant lockedUntil) throws IOException {
+ for (int i = 0; i < parts.size(); i++) { parts.set(i, cipher.encrypt(name, i, parts.get(i))); }
+ ByteBuffer object = ByteBuffer.allocate(parts.stream().mapToInt(part -> Integer.BYTES + part.length).sum());
+ parts.forEach(part -> object.putInt(part.length).put(part));
+ parts.clear();
+ store(name, object.array(), lockedUntil); }
+
+ private void store(String name, byte[] object, @Nullable Instant lockedUntil) throws IOException { if (!bucket.put(name, object, lockedUntil)) {
             throw new IOException("another server has written " + url() + "/" + name + " first");
         }
     }
@@ -534,7 +538,10 @@ public final class BucketObjects {
         deleteOlder(stem(name));
     }
 
-    /** Deletes all but the current version of the highest generation. */
+    /** As {@link #putValues}, for those of a pack. */
+ void putPackValues(String name, List<byte[]> parts) throws IOException { putPack(name, parts, null); deleteOlder(stem(name)); }
+
+ /** Deletes all but the current version of the highest generation. */
     void deleteOlder(String stem) throws IOException {
         List<Version> all = versions(stem);
         String newest = all.stream()

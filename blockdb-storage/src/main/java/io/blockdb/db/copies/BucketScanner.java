@@ -276,10 +276,10 @@ final class BucketScanner implements AutoCloseable {
         List<Values> values = borrowValues(range.from(), range.to());
         Queue<Point> coming = new ArrayDeque<>(header == null ? List.of() : header.points());
         long blocks = header == null ? 0 : End.blocks(header.start().ends());
-        byte[] part = BucketObjects.ifIntact(reader::nextPart); // The header.
-        for (int number = 0; part != null && (part = BucketObjects.ifIntact(reader::nextPart)) != null; number++) {
+        byte[] part = BucketObjects.ifIntact(reader::nextStored); // The header.
+        for (int number = 0; part != null && (part = BucketObjects.ifIntact(reader::nextStored)) != null; number++) {
             try {
-                Step chunk = BucketFormat.step(name, part, number, LENGTH_MAX);
+                Step chunk = BucketFormat.step(name, reader.decrypt(part), number, LENGTH_MAX);
                 sink.take(chunk, values);
                 blocks += chunk.shards().stream().mapToLong(List::size).sum();
                 takePoints(coming, blocks);

@@ -108,7 +108,7 @@ final class BucketStamps {
                     : directory.get(name, TimeStampCopier.LENGTH_MAX);
             if (stamp != null) {
                 // If another member was first, its stamp stays.
-                objects.bucket().put(name, stamp, writer.lockedUntil(policy.packLock(true)));
+                objects.bucket().put(name, objects.cipher().encrypt(name, 0, stamp), writer.lockedUntil(policy.packLock(true)));
                 loose.add(name);
             }
         }

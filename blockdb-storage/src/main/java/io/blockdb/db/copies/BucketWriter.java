@@ -347,7 +347,10 @@ public final class BucketWriter {
         sure = false;
     }
 
-    /** As {@code ContinuousBackup.follow}. */
+    /** As {@code ContinuousBackup.requireKey}. */
+ public void requireKey() throws IOException { new BucketMark(objects).requireKey(); objects.intactPointBelow(Long.MAX_VALUE); }
+
+ /** As {@code ContinuousBackup.follow}. */
     public void follow() throws IOException {
         Point newest = objects.intactPointBelow(Long.MAX_VALUE);
         if (newest != null) {
@@ -361,9 +364,9 @@ public final class BucketWriter {
         sure = false;
         Point known = point;
         if (!objects.isBackup()) {
-            checkNewBackup(known);
-        }
-        lease.requireFree();
+            checkNewBackup(known); }
+ new BucketMark(objects).requireKey();
+ lease.requireFree();
         PackCatalog packs = new PackCatalog(objects);
         long last = objects.lastPoint();
         Point newest = packs.newestPoint(any -> true);
@@ -374,10 +377,7 @@ public final class BucketWriter {
             ledgers.requireOurs(newest.ends());
         }
         points = Math.max(points, last + 1);
-        if (!marked) {
-            objects.mark();
-            marked = true;
-        }
+        
         readSteps();
         if (packs.end() > steps) {
             PackHeader header = packs.header(packs.all().iterator().next());
@@ -399,8 +399,8 @@ public final class BucketWriter {
                 }
             }
         }
-        lease.renew();
-        restarts.incrementAndGet();
+        if (!marked) { new BucketMark(objects).claim(); marked = true; }
+ lease.renew(); restarts.incrementAndGet();
         sure = true;
     }
 

@@ -142,16 +142,14 @@ final class PackBuilder {
         return new PackHeader(start, end, points);
     }
 
-    /** The object with the erasable values. Frees their memory. */
-    byte[] takeValues() throws IOException {
-        byte[] object = PackFormat.encode(new PackValues(finish(), values));
+    /** The parts of the object with the erasable values. Frees their memory. */
+    List<byte[]> takeValues() throws IOException { List<byte[]> object = PackFormat.encode(new PackValues(finish(), values));
         values.forEach(shard -> shard.present().clear());
         return object;
     }
 
-    /** The object with the blocks. Frees their memory. */
-    byte[] takeBlocks() throws IOException {
-        byte[] object = PackFormat.encode(finish(), chunks);
+    /** The parts of the object with the blocks. Frees their memory. */
+    List<byte[]> takeBlocks() throws IOException { List<byte[]> object = PackFormat.encode(finish(), chunks);
         chunks.clear();
         return object;
     }

@@ -42,8 +42,8 @@ final class PackFormat {
     /** The erasable values of a pack, by shard. */
     record PackValues(PackHeader header, List<Values> shards) {}
 
-    /** Joins a header and parts that have their own checksums. */
-    static byte[] encode(PackHeader header, List<byte[]> parts) {
+    /** Puts a header before parts. Each of them has its own checksum. */
+ static List<byte[]> encode(PackHeader header, List<byte[]> parts) {
         ByteWriter body = new ByteWriter(1024).varint(parts.size());
         for (Boundary boundary : List.of(header.start, header.end)) {
             body.varint(boundary.steps).varint(boundary.points).varint(boundary.ends.size());
@@ -52,13 +52,9 @@ final class PackFormat {
         header.points.forEach(point -> body.varint(point.number()).sized(BucketFormat.encode(point)));
         List<byte[]> all = new ArrayList<>(parts);
         all.add(0, BucketFormat.seal(HEADER, BucketFormat.PACKED, body));
-        ByteBuffer out = ByteBuffer.allocate(
-                all.stream().mapToInt(part -> Integer.BYTES + part.length).sum());
-        all.forEach(part -> out.putInt(part.length).put(part));
-        return out.array();
-    }
+        return all;}
 
-    static byte[] encode(PackValues values) {
+    static List<byte[]> encode(PackValues values) {
         return encode(
                 values.header, values.shards.stream().map(BucketFormat::encode).toList());
     }

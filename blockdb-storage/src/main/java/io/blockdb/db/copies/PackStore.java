@@ -181,11 +181,11 @@ final class PackStore {
         bounds.remove(range);
         checked.remove(range);
         if (!before.exists(range.values()) || damaged.containsKey(range.values())) {
-            objects.putValues(before.nextName(range.values()), pack.takeValues());
+            objects.putPackValues(before.nextName(range.values()), pack.takeValues());
             damaged.remove(range.values());
         }
         if (!before.exists(range.blocks()) || damaged.containsKey(range.blocks())) {
-            objects.put(before.nextName(range.blocks()), pack.takeBlocks(), policy.until(policy.packLock(interim)));
+            objects.putPack(before.nextName(range.blocks()), pack.takeBlocks(), policy.until(policy.packLock(interim)));
             damaged.remove(range.blocks());
         }
         if (!check(range)) {
@@ -292,7 +292,7 @@ final class PackStore {
         PackCatalog known = catalog();
         String name = known.nextName(range.values());
         catalog = null;
-        objects.putValues(name, PackFormat.encode(values));
+        objects.putPackValues(name, PackFormat.encode(values));
         known.add(name);
         catalog = known;
     }

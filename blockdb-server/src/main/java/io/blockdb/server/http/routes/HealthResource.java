@@ -96,6 +96,7 @@ record HealthResource(
                 json.writeObjectFieldStart("backup");
                 json.writeStringField("state", backupState());
                 json.writeNumberField("lag_ms", backup.lag().toMillis());
+ if (!backup.keyId().isEmpty()) { json.writeStringField("key_id", backup.keyId()); }
                 json.writeEndObject();
             }
             AnchorResource.health(json, monitoring.anchors().status());

@@ -1,0 +1,28 @@
+package io.blockdb.cli.doctor;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reminds the operator of the key of an encrypted backup. No program can see whether a copy of it exists. */
+final class BackupFindings {
+    private BackupFindings() {}
+
+    /** From what a server has noted in its data directory. */
+    static List<Finding> of(Path directory) throws IOException {
+        Path file = directory.resolve("BACKUP_WRITER");
+        List<String> lines = Files.isReadable(file) ? Files.readAllLines(file, ISO_8859_1) : List.of();
+        return ofKey("directory", lines.size() > 2 ? lines.get(2) : null);
+    }
+
+    static List<Finding> ofKey(String section, @Nullable String id) {
+        return id == null || id.isEmpty()
+                ? List.of()
+                : List.of(Finding.ok(section, "backup key", id + " encrypts the continuous backup, which is lost without a copy of"
+                        + " the key file in another place. Try that copy with 'backup verify --backup-key'"));
+    }
+}

@@ -1,0 +1,127 @@
+package io.blockdb.db.copies;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.db.BackupEncryption;
+import io.blockdb.db.BackupRefusedException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Objects;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Encrypts each object, and each part of a pack, with AES-256-GCM. docs/formats.md describes the bytes.
+ *
+ * <p>A key that is missing or wrong is a {@link BackupRefusedException}. It must never be a {@link CorruptionException},
+ * because a writer replaces damaged objects.
+ *
+ * <p>Threading: any thread.
+ */
+final class BucketCipher {
+    private static final int VERSION = 3;
+    private static final int ID_AT = 2;
+    private static final int SALT_AT = ID_AT + 8;
+    private static final int HEAD_LENGTH = SALT_AT + 32;
+    private static final int TAG_LENGTH = 16;
+    private static final int OVERHEAD = HEAD_LENGTH + TAG_LENGTH + Integer.BYTES;
+
+    /** Each object has a key of its own, so the nonce can be constant. */
+    private static final GCMParameterSpec NONCE = new GCMParameterSpec(8 * TAG_LENGTH, new byte[12]);
+
+    private final BackupEncryption keys;
+    private final String url;
+    private final SecureRandom random = new SecureRandom();
+
+    /** Whether the backup is known to be encrypted. Only then is a plain object damage, and no wrong setting. */
+    private volatile boolean confirmed;
+
+    BucketCipher(BackupEncryption keys, String url) {
+        this.keys = keys;
+        this.url = url;
+    }
+
+    boolean isOn() {
+        return !keys.ids().isEmpty();
+    }
+
+    /** Notes that the mark calls the backup encrypted. */
+    void confirm() {
+        confirmed = true;
+    }
+
+    /** @param part its number in a pack, or 0 */
+    byte[] encrypt(String name, long part, byte[] plain) {
+        if (!isOn()) {
+            return plain;
+        }
+        String id = keys.ids().get(0);
+        byte[] salt = new byte[HEAD_LENGTH - SALT_AT];
+        random.nextBytes(salt);
+        // The kind stays in front. So an older release sees a newer format, and no damage that it would repair.
+        ByteBuffer out = ByteBuffer.allocate(plain.length + OVERHEAD).put(plain.length == 0 ? 0 : plain[0]);
+        byte[] object =
+                out.put((byte) VERSION).put(HexFormat.of().parseHex(id)).put(salt).array();
+        try {
+            cipher(Cipher.ENCRYPT_MODE, Objects.requireNonNull(keys.derive(id, salt)), object, name, part)
+                    .doFinal(plain, 0, plain.length, object, HEAD_LENGTH);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK cannot encrypt with AES-256-GCM", e);
+        }
+        int end = object.length - Integer.BYTES;
+        return out.putInt(end, BucketFormat.crc(object, end)).array();
+    }
+
+    /** Undoes {@link #encrypt}. */
+    byte[] decrypt(String name, long part, byte[] object) throws IOException {
+        boolean encrypted = object.length >= OVERHEAD && object[1] == VERSION;
+        if (!encrypted && !isOn()) {
+            return object;
+        }
+        BucketFormat.checkSum(name, object);
+        if (!encrypted) {
+            BucketFormat.checkVersion(name, object[1] & 0xff);
+            throw confirmed
+                    ? new CorruptionException(name, 0, 0, "expected an encrypted object, found a plain one")
+                    : new BackupRefusedException(url + " is not encrypted, but a backup key is given: " + name + " is"
+                            + " plain. Leave the key out. To begin an encrypted backup, choose a new URL");
+        }
+        String id = HexFormat.of().formatHex(object, ID_AT, SALT_AT);
+        byte[] key = keys.derive(id, Arrays.copyOfRange(object, SALT_AT, HEAD_LENGTH));
+        if (key == null) {
+            throw lacksKey(name + " needs the key " + id);
+        }
+        try {
+            byte[] plain = cipher(Cipher.DECRYPT_MODE, key, object, name, part)
+                    .doFinal(object, HEAD_LENGTH, object.length - HEAD_LENGTH - Integer.BYTES);
+            confirm();
+            return plain;
+        } catch (AEADBadTagException e) {
+            throw new CorruptionException(name, 0, 0, "the object was changed, or was encrypted for another name");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK cannot decrypt with AES-256-GCM", e);
+        }
+    }
+
+    BackupRefusedException lacksKey(String evidence) {
+        return new BackupRefusedException(url + " is encrypted, and "
+                + (isOn() ? "the key file has only " + String.join(", ", keys.ids()) : "no backup key is given") + ": "
+                + evidence + ". Name the right key file with --backup-key, or in the server's setting backup.key_file");
+    }
+
+    private static Cipher cipher(int mode, byte[] key, byte[] object, String name, long part)
+            throws GeneralSecurityException {
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        cipher.init(mode, new SecretKeySpec(key, "AES"), NONCE);
+        cipher.updateAAD(object, 0, HEAD_LENGTH);
+        cipher.updateAAD((name + " " + part).getBytes(UTF_8));
+        return cipher;
+    }
+}

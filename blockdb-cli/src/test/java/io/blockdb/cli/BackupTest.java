@@ -64,7 +64,7 @@ final class BackupTest {
     @Test
     void filesOfAFailedCopyAreReported() throws IOException {
         cli.run("backup", backup.toString()).done();
-        Path unfinished = Files.createDirectory(temp.resolve("restored.restoring"));
+        Path unfinished = Files.createDirectories(temp.resolve("restored/RESTORING"));
         Files.copy(backup.resolve("BACKUP"), unfinished.resolve("BACKUP.part"));
         block(unfinished.resolve("LOCK"));
         restored()

@@ -22,10 +22,12 @@ import io.blockdb.testing.S3Server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -108,7 +110,35 @@ final class ContinuousRestoreTest {
         assertHas(run(1, "backup", "verify", url), "steps/0000000/000/000/000", "checksum mismatch");
     }
 
-    @Test void anEncryptedBackupNeedsItsKey() throws IOException {
+    @Test @Tag("posix") void aRestoreFillsTheDirectoryThatItIsGiven() throws IOException {
+ String copy = temp.resolve("copy").toString();
+ assertEquals(0, new CliHarness(temp.resolve("data")).run("backup", copy).exit());
+ for (String backup : List.of(url, copy)) {
+ Path disk = temp.resolve("disk" + backup.length());
+ Files.createSymbolicLink(cli.directory(), disk);
+ assertHas(run(3, "restore", backup), "cannot write to", "symbolic link");
+ Files.createDirectories(disk.resolve("lost+found"));
+ Files.setPosixFilePermissions(disk, PosixFilePermissions.fromString("rwx------"));
+ Object identity = Files.getAttribute(disk, "fileKey");
+ run(0, "restore", backup);
+ assertEquals(identity, Files.getAttribute(disk, "fileKey"));
+ assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(disk)));
+ assertEquals(disk, Files.readSymbolicLink(cli.directory()));
+ assertHas(run(0, "get", "key"), "first");
+ Files.delete(cli.directory()); } }
+
+ @Test void aRefusalOfTheBucketIsExplained() throws IOException {
+ String step = "our db+1/steps/0000000/000/000/000";
+ s3.archive(step);
+ assertHas(run(3, "restore", url, "--salvage"), step, "archive class", "lifecycle rule");
+ s3.allowAll();
+ s3.hide(name, step);
+ s3.deny("GetObjectVersion", "");
+ assertHas(run(3, "restore", url, "--salvage"), step, "delete marker", "s3:GetObjectVersion");
+ s3.allowAll();
+ run(0, "restore", url); }
+
+ @Test void anEncryptedBackupNeedsItsKey() throws IOException {
  String file = temp.resolve("backup.key").toString();
  String other = temp.resolve("other.key").toString();
  assertHas(run(2, "backup", "new-key", file, "--replace"), "does not exist");

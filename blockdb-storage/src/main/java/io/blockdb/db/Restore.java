@@ -18,7 +18,8 @@ public final class Restore {
      * Creates a database from a backup. Without its private keys the database can be read and written, but it signs
      * nothing until it gets a key.
      *
-     * @param directory a directory that is empty or does not exist. It appears under this name only when it is complete
+     * @param directory a directory that is empty or does not exist. It opens as a database only when it is complete. A damaged
+     *     time stamp is left out, and listed in its file {@code LOST.jsonl}
      * @param options how to open the database
      * @param trusted keys that must have signed every block. Null to use the keys that the backup itself names,
      *     which detects damage but not forgery

@@ -106,7 +106,7 @@ public final class DiskFileSystem implements FileSystem {
         return attributes != null && attributes.isDirectory();
     }
 
-    /** Moves a file or directory to any directory of its disk. Fails if the target exists. */
+    @Override
     public void move(Path from, Path to) throws IOException {
         Windows.retrying(() -> Files.move(from, to));
     }

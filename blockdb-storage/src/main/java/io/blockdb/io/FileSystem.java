@@ -73,6 +73,9 @@ public interface FileSystem {
      */
     void rename(Path from, Path to) throws IOException;
 
+    /** Moves a file or directory to a free name in another directory of the same disk. Sync both directories afterwards. */
+    void move(Path from, Path to) throws IOException;
+
     /**
      * Gives a file a second name (a hard link). Both names refer to the same content; deleting one keeps the other.
      *

@@ -3,6 +3,7 @@ package io.blockdb.ledger;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.RandomAccessBytes;
 import io.blockdb.io.ReadableFile;
@@ -10,8 +11,11 @@ import io.blockdb.io.WritableFile;
 import io.blockdb.thin.SegmentFile;
 import io.blockdb.thin.ThinFileWriter;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -26,6 +30,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>Valid data in the target is kept unchanged. So a value that was erased in the source later stays in the target.
+ *   <li>What an earlier run has copied is read again, in source and target. A damaged segment of the target is replaced,
+ *       but only after the whole source was found intact.
  *   <li>A sealed segment without salted values never changes, so source and target may share it through a hard link.
  *       All others are copied, because an erasure overwrites values in place.
  *   <li>Values may be erased in the source during the copy. For every missing value the copy must contain the entry
@@ -106,7 +112,7 @@ public final class LedgerCopy {
      * Runs the copy. When this returns, the segments and their names are durable, and the record of a clean close has
      * the end of the copy. A further call from that end extends the copy, and its result covers all calls.
      *
-     * @param from the target already has everything before this point, verified; the genesis point if it has nothing
+     * @param from an earlier run has copied everything before this point; the genesis point if it has nothing
      * @param through the point up to which to copy, synced in the source
      * @throws DivergedException if the target has other blocks than the source
      * @throws CorruptionException if the source is damaged, or the copy cannot be read back
@@ -116,9 +122,7 @@ public final class LedgerCopy {
         try (SegmentPool pool =
                 new SegmentPool(fileSystem, source, 2, through.place().segment())) {
             checkSame(pool, from);
-            for (long number = 1; number < from.place().segment(); number++) {
-                keepWhole(number);
-            }
+            if (files.isEmpty() && !from.isGenesis()) { checkEarlier(pool, from, checkSource(pool, through)); }
             LedgerPoint point = from;
             long last = through.place().segment();
             for (long number = from.place().segment(); number < last; number++) {
@@ -143,23 +147,92 @@ public final class LedgerCopy {
                 : Ledger.GENESIS;
     }
 
-    private void keepWhole(long number) throws IOException {
-        long size = SegmentFile.sizeOf(fileSystem, target.resolve(SegmentFormat.fileName(number)));
-        long expected = SegmentFile.sizeOf(fileSystem, source.resolve(SegmentFormat.fileName(number)));
-        if (size != expected) {
-            throw new CorruptionException(
-                    target.resolve(SegmentFormat.fileName(number)).toString(),
-                    Math.min(size, expected),
-                    0,
-                    "has " + size + " bytes, but the segment in the source has " + expected);
+    /** Reads the source, and returns its erasures. The target may be the only good copy, so damage must stop the run. */
+    private MissingValueCheck checkSource(SegmentPool pool, LedgerPoint through) throws IOException {
+        MissingValueCheck found = new MissingValueCheck();
+        LedgerPoint point = Ledger.GENESIS;
+        for (long number = 1; number <= through.place().segment(); number++) {
+            try (Segment segment = pool.acquire(number)) {
+                point = check(segment, point, endIn(number, through), found).movedTo(Segment.beginOf(number + 1));
+            } catch (CorruptionException e) {
+                throw sourceDamaged(e);
+            }
         }
-        done(number, size, CopyMode.KEPT);
+        return found;
     }
 
-    private void done(long number, long size, CopyMode how) {
-        if (how != CopyMode.KEPT || !files.containsKey(number)) {
-            files.put(number, new File(Segment.displayName(number), size, how));
+    private CorruptionException sourceDamaged(CorruptionException damage) {
+        return damage.toldAs(damage.reason() + ". The database is damaged, so the earlier copy was kept. Do not delete it: run"
+                + " 'verify --repair --from-backup' with it");
+    }
+
+    private static @Nullable LedgerPoint endIn(long segment, LedgerPoint end) {
+        return segment == end.place().segment() ? end : null;
+    }
+
+    /** Reads the target up to a point, and replaces the segments that a restore would refuse. */
+    private void checkEarlier(SegmentPool pool, LedgerPoint end, MissingValueCheck inSource) throws IOException {
+        MissingValueCheck all = new MissingValueCheck();
+        Map<LedgerPoint, MissingValueCheck> withGaps = new HashMap<>();
+        LedgerPoint point = Ledger.GENESIS;
+        for (long number = 1; number <= end.place().segment(); number++) {
+            Path file = target.resolve(SegmentFormat.fileName(number));
+            LedgerPoint start = point;
+            MissingValueCheck seen = new MissingValueCheck();
+            try {
+                point = check(file, number, start, endIn(number, end), seen);
+                done(number, SegmentFile.sizeOf(fileSystem, file), CopyMode.KEPT);
+                if (!seen.none()) {
+                    withGaps.put(start, seen);
+                }
+                all.add(seen);
+            } catch (CorruptionException | NoSuchFileException | UnsupportedFormatException damage) {
+                point = mend(pool, start, end, inSource, all);
+            }
+            point = point.movedTo(Segment.beginOf(number + 1));
         }
+        for (Map.Entry<LedgerPoint, MissingValueCheck> gaps : withGaps.entrySet()) {
+            if (!all.explains(gaps.getValue())) {
+                mend(pool, gaps.getKey(), end, inSource, all);
+            }
+        }
+    }
+
+    /** Writes a new file, because the old one may be a link to a file of the source. Returns where its blocks end. */
+    private LedgerPoint mend(SegmentPool pool, LedgerPoint start, LedgerPoint last, MissingValueCheck inSource, MissingValueCheck all) throws IOException {
+        long number = start.place().segment();
+        LedgerPoint end = endIn(number, last);
+        Path file = target.resolve(SegmentFormat.fileName(number));
+        Path temporary = temporary(number);
+        try (Segment segment = pool.acquire(number)) {
+            long length = end == null ? segment.size() : end.place().offset();
+            copyBytes(segment, file, 0, length, temporary);
+            MissingValueCheck seen = new MissingValueCheck();
+            LedgerPoint reached = check(temporary, number, start, end, seen);
+            if (!inSource.explains(seen)) {
+                fileSystem.delete(temporary);
+                throw sourceDamaged(new CorruptionException(segment.name(), 0, 0, "a value is missing, but no entry erases it"));
+            }
+            fileSystem.rename(temporary, file);
+            LOG.warn("{} was missing or damaged, and was copied again", file);
+            done(number, length, CopyMode.COPIED);
+            all.add(seen);
+            return reached;
+        }
+    }
+
+    /** A free name for a segment that is being written. */
+    private Path temporary(long number) throws IOException {
+        Path temporary = target.resolve(SegmentFormat.fileName(number) + TEMPORARY);
+        if (fileSystem.exists(temporary)) {
+            fileSystem.delete(temporary);
+        }
+        return temporary;
+    }
+
+private void done(long number, long size, CopyMode how) {
+        File before = files.get(number);
+ files.put(number, new File(Segment.displayName(number), size, how == CopyMode.KEPT && before != null ? before.how : how));
     }
 
     /**
@@ -178,10 +251,7 @@ public final class LedgerCopy {
             done(segment.number(), endOffset, CopyMode.KEPT);
             return held.point();
         }
-        Path temporary = target.resolve(SegmentFormat.fileName(segment.number()) + TEMPORARY);
-        if (fileSystem.exists(temporary)) {
-            fileSystem.delete(temporary);
-        }
+        Path temporary = temporary(segment.number());
         boolean whole = end == null && start.place().offset() == SegmentFormat.HEADER_LENGTH;
         boolean linked = link && whole && !holdsSaltedValues(segment) && fileSystem.link(segment.path(), temporary);
         if (linked) {
@@ -189,7 +259,7 @@ public final class LedgerCopy {
         } else {
             copyBytes(segment, file, held.point().place().offset(), endOffset, temporary);
         }
-        LedgerPoint reached = check(temporary, segment.number(), start, end);
+        LedgerPoint reached = check(temporary, segment.number(), start, end, values);
         fileSystem.rename(temporary, file);
         done(segment.number(), endOffset, linked ? CopyMode.LINKED : CopyMode.COPIED);
         return reached;
@@ -233,22 +303,16 @@ public final class LedgerCopy {
         return end == null ? Long.MAX_VALUE : end.place().offset();
     }
 
-    private LedgerPoint check(Path file, long number, LedgerPoint start, @Nullable LedgerPoint end) throws IOException {
-        try (Segment segment = Segment.openFile(fileSystem, file, number)) {
-            SegmentScanner walk = new SegmentScanner(segment, ledgerId, start, endOffset(end), values).toEnd();
-            if (end == null ? !walk.sealed() : !walk.point().equals(end)) {
-                throw new CorruptionException(
-                        segment.name(),
-                        walk.point().place().offset(),
-                        0,
-                        "the copy ends after block " + (walk.point().blocks() - 1)
-                                + (end == null ? ", without a seal" : ", expected " + end));
-            }
-            return walk.point();
-        }
-    }
+    private LedgerPoint check(Path file, long number, LedgerPoint start, @Nullable LedgerPoint end, MissingValueCheck seen) throws IOException {
+ try (Segment segment = Segment.openFile(fileSystem, file, number)) { return check(segment, start, end, seen); } }
 
-    /** Whether a sealed segment has a value with a salt, which can be erased. */
+ private LedgerPoint check(Segment segment, LedgerPoint start, @Nullable LedgerPoint end, MissingValueCheck seen) throws IOException {
+ SegmentScanner walk = new SegmentScanner(segment, ledgerId, start, endOffset(end), seen).toEnd();
+ if (end == null ? !walk.sealed() : !walk.point().equals(end)) {
+ throw new CorruptionException(segment.name(), walk.point().place().offset(), 0, "it ends after block " + (walk.point().blocks() - 1) + (end == null ? ", without a seal" : ", expected " + end)); }
+ return walk.point(); }
+
+/** Whether a sealed segment has a value with a salt, which can be erased. */
     private static boolean holdsSaltedValues(Segment segment) throws IOException {
         SegmentReader reader = new SegmentReader(segment, SegmentReader.WINDOW);
         long offset = SegmentFormat.HEADER_LENGTH;

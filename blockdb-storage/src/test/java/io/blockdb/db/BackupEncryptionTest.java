@@ -48,7 +48,9 @@ class BackupEncryptionTest {
     @ValueSource(ints = {1, 2})
     void onlyTheKeyShowsWhatTheObjectsHave(int shards) throws Exception {
         try (BackupScene scene = new BackupScene(shards, true).withAllKindsOfObjects()) {
-            List<byte[]> secrets = new ArrayList<>(List.of("people".getBytes(UTF_8), "key-".getBytes(UTF_8)));
+            scene.stamp(0);
+ scene.backup.copyStamps(scene.dataDirectory);
+ List<byte[]> secrets = new ArrayList<>(List.of("authority".getBytes(UTF_8), "people".getBytes(UTF_8), "key-".getBytes(UTF_8)));
             secrets.addAll(List.of("paid".getBytes(UTF_8), "original".getBytes(UTF_8)));
             scene.kept.forEach(secret -> secrets.add(secret.bytes()));
             for (byte[] secret : secrets) {

@@ -310,9 +310,7 @@ class BackupPacksTest {
             assertNull(writer.maintenance().packsBlocked());
             assertTrue(scene.bucket.names("packs/final/").size() > 1);
             assertEquals(List.of(2L, 1L), versionAndDaysOfNewestPoint(scene));
-            scene.pass(Duration.ofDays(2));
-            scene.settle(writer);
-            assertEquals(8, scene.bucket.names("steps/").size(), "only the steps with the full lock stay");
+ scene.pass(Duration.ofHours(1)); scene.settle(writer); scene.pass(Duration.ofDays(2)); scene.settle(writer); assertEquals(8, scene.bucket.names("steps/").size(), "only the steps with the full lock stay");
             scene.assertWhole(scene.bucket);
         }
     }
@@ -380,7 +378,7 @@ class BackupPacksTest {
             scene.assertExact(scene.restore(rest, files.processCrashClone(), request));
 
             MemoryFileSystem damaged = files.processCrashClone();
-            damaged.corrupt(Path.of("/mnt/restored.restoring/ledger/0000000001.seg"), 5000, 1);
+            damaged.corrupt(Path.of("/mnt/restored/RESTORING/ledger/0000000001.seg"), 5000, 1);
             scene.assertExact(scene.restore(scene.bucket, damaged, request));
 
             scene.settle(scene.backup);

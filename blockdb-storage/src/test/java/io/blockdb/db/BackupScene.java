@@ -16,6 +16,7 @@ import io.blockdb.db.copies.BucketPolicy;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.Signer;
@@ -199,7 +200,24 @@ final class BackupScene implements AutoCloseable {
         }
     }
 
-    List<CheckpointVerifier> trusted() throws IOException {
+    /** Whether a restore has made a database. Demands that one that has not is refused, or has left nothing. */
+ static boolean isRestored(MemoryFileSystem files, Path directory) throws IOException {
+ if (!files.exists(directory) || files.list(directory).isEmpty()) { return false; }
+ try { BlockDb.open(directory, Workload.options(files.processCrashClone(), 0).withReadOnly(true)).close(); return true; }
+ catch (NotADatabaseException unfinished) {
+ assertThrows(NotADatabaseException.class, () -> BlockDb.open(directory, Workload.options(files, 0)));
+ return false; } }
+
+ /** Gives the data directory a time stamp of the newest block of a shard, and returns its name. */
+ String stamp(int shard) throws IOException {
+ Checkpoint checkpoint = shards.get(shard).checkpoint();
+ String name = "anchors/%s/stamps/%016d".formatted(checkpoint.origin().ledgerId(), checkpoint.treeSize());
+ dataDirectory.put(name, stampOf(checkpoint));
+ return name; }
+
+ static byte[] stampOf(Checkpoint checkpoint) { return ("blockdb anchored 1\nstamp authority 0123456789abcdef 1 " + "AAAA".repeat(50) + "\n\n" + checkpoint.note()).getBytes(UTF_8); }
+
+ List<CheckpointVerifier> trusted() throws IOException {
         List<CheckpointVerifier> trusted = new ArrayList<>();
         for (BlockDb db : shards) {
             trusted.add(new CheckpointVerifier(

@@ -251,7 +251,7 @@ class ContinuousBackupTest {
         }
         assertThrows(IllegalArgumentException.class, () -> restore(disk, 1000L, null));
         assertThrows(IllegalArgumentException.class, () -> restore(disk, null, 1L));
-        assertFalse(disk.exists(RESTORED));
+        assertFalse(BackupScene.isRestored(disk, RESTORED));
     }
 
     @Test
@@ -379,7 +379,7 @@ class ContinuousBackupTest {
     }
 
     @Test
-    void aRestoreThatCrashesLeavesNoDirectoryAndCanBeRepeated() throws IOException {
+    void aRestoreThatCrashesLeavesNoDatabaseAndCanBeRepeated() throws IOException {
         Secret secret = secret();
         secret();
         writer(disk, db).copy();
@@ -395,7 +395,7 @@ class ContinuousBackupTest {
                 assertTrue(files.crashed());
             }
             MemoryFileSystem after = afterPowerFailure(files);
-            if (!after.exists(RESTORED)) {
+            if (!BackupScene.isRestored(after, RESTORED)) {
                 restore(after, height, null);
             }
             assertTrue(after.exists(RESTORED.resolve("PAST")));
@@ -435,7 +435,7 @@ class ContinuousBackupTest {
         ByteBuffer.wrap(bytes).putInt(bytes.length - 4, (int) crc.getValue());
         disk.setContent(object, bytes);
         refused("does not have the digest", () -> restore(disk, null, null));
-        assertFalse(disk.exists(RESTORED));
+        assertFalse(BackupScene.isRestored(disk, RESTORED));
     }
 
     @Test

@@ -485,7 +485,7 @@ class ErasureInCopiesTest {
                 assertTrue(disk.crashed(), died::toString);
             }
             MemoryFileSystem left = disk.crashClone(UnsyncedPolicy.DROP_RANDOM, random);
-            try (BlockDb db = left.exists(RESTORED.resolve("ledger"))
+            try (BlockDb db = BackupScene.isRestored(left, RESTORED)
                     ? BlockDb.open(RESTORED, Workload.options(left, ~seed))
                     : restored(left)) {
                 new Quiet(db).await();

@@ -27,6 +27,7 @@ final class MemoryBucket implements Bucket {
     private long ids;
     private volatile Hook hook = (verb, name) -> {};
     private String deletable = "";
+ private volatile boolean ignoresRenewals;
 
     /** Runs before each request. It may fail it, or send other requests first. */
     interface Hook {
@@ -51,7 +52,10 @@ final class MemoryBucket implements Bucket {
         hook = next;
     }
 
-    void unhook() {
+    /** Answers that a lock was renewed, and leaves it as it is. */
+ void ignoreRenewals(boolean ignore) { ignoresRenewals = ignore; }
+
+ void unhook() {
         hook = (verb, name) -> {};
     }
 
@@ -197,6 +201,7 @@ final class MemoryBucket implements Bucket {
     @Override
     public void renewLock(String name, String version, Instant until) throws IOException {
         hook.before("lock", name);
+ if (ignoresRenewals) { return; }
         synchronized (this) {
             Stored found = find(name, version);
             if (found == null) {

@@ -33,8 +33,8 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "The copy is read back and checked: every block, the hash chain and the digest of every value. A",
-            "signed checkpoint is stored with it. If the directory holds an earlier backup of this database, only",
-            "new data is copied. Private keys are copied only with --with-keys. If a backup is interrupted, run",
+            "signed checkpoint is stored with it. If the directory holds an earlier backup of this database, all of",
+            "it is read again, and only what is new or damaged is copied. Private keys are copied only with --with-keys. If a backup is interrupted, run",
             "the command again to continue it.",
             "",
             "Another process may write to the database meanwhile. Then the backup has every write that was",

@@ -28,8 +28,8 @@ import picocli.CommandLine.Parameters;
         description = "Check a continuous backup without restoring it.",
         footer = {
             "",
-            "Reads what a restore reads, and checks the hash chain, every value, the restore points, and the",
-            "newest signed checkpoint. It needs only the right to read and list, and writes nothing. --key says",
+            "Reads what a restore reads, and checks the hash chain, every value, the restore points, the time",
+            "stamps and the newest checkpoint. It needs only the right to read and list, and writes nothing. --key says",
             "whose signatures count; with shards, give the keys of every shard. Credentials come from",
             "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, from ~/.aws/credentials, or from a role.",
             "Exit code 1: the backup failed a check.",

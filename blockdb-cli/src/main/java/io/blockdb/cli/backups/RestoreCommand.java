@@ -22,6 +22,7 @@ import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -159,7 +160,7 @@ public final class RestoreCommand extends BaseCommand {
         try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
             return work.run(bar);
         } catch (IOException e) {
-            UnfinishedCopy.report(e, directory.resolveSibling(directory.getFileName() + ".restoring"), messages());
+            UnfinishedCopy.report(e, directory.resolve("RESTORING"), messages());
             throw e;
         }
     }
@@ -267,8 +268,8 @@ public final class RestoreCommand extends BaseCommand {
                                 CountFormat.format(result.lostValues(), "value"),
                                 CountFormat.format(result.damagedObjects(), "missing or damaged object"),
                                 Text.printable(
-                                        directory.resolve(RestoreResult.LOST).toString())));
-            }
+                                        directory.resolve(RestoreResult.LOST).toString()))); } else if (Files.exists(directory.resolve(RestoreResult.LOST))) {
+ out().line("Left out missing or damaged time stamps. " + Text.printable(directory.resolve(RestoreResult.LOST).toString()) + " lists them"); }
         }
         BackupKeys.notes(reports).forEach(messages()::note);
         if (reports.size() > 1) {

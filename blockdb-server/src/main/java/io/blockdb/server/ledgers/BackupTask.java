@@ -24,6 +24,7 @@ import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +64,10 @@ public final class BackupTask implements AutoCloseable {
 
     private final Node node;
     private final Duration interval;
+
+ /** Between two looks at the work. A short lock needs its renewal and its pack sooner. */
+ private final Duration period;
+
     private final Bucket dataDirectory;
  private final String keyId;
 
@@ -131,7 +136,9 @@ public final class BackupTask implements AutoCloseable {
         Bucket bucket = config.backupBucket();
         this.node = node;
         this.interval = config.get(BackupSettings.INTERVAL);
-        this.dataDirectory = Buckets.open(directory.toString(), Map.of());
+        Duration lock = config.get(BackupSettings.LOCK);
+ this.period = lock.isZero() ? PAUSE_MAX : Collections.min(List.of(PAUSE_MAX, lock.dividedBy(8).plus(HURRY)));
+ this.dataDirectory = Buckets.open(directory.toString(), Map.of());
         BackupEncryption keys = readKeys(config);
  this.keyId = keys.ids().stream().findFirst().orElse("");
  this.host = new NodeBackupHost(node, config.clustered(), directory, bucket == null ? "" : bucket.url(), keyId);
@@ -146,9 +153,10 @@ public final class BackupTask implements AutoCloseable {
                         DutyStatus.State.PAUSED,
                         () -> blocksErasures() ? "it waits until the duty 'backup' works again" : null)
                 .check(DutyStatus.State.FAILING, () -> finding(BucketMaintenance::unfit))
-                .behind("values", () -> blocksErasures() ? -1 : erasuresLeft());
+                .check(DutyStatus.State.FAILING, () -> finding(BucketMaintenance::archived))
+.behind("values", () -> blocksErasures() ? -1 : erasuresLeft());
         this.locking =
-                duty("backup_locks", "renewing the locks of the backup", () -> maintain(BucketMaintenance::renewLocks));
+                duty("backup_locks", "renewing the locks of the backup", () -> maintain(BucketMaintenance::renewLocks)).check(DutyStatus.State.OVERDUE, () -> finding(BucketMaintenance::unlocked));
         this.packing = duty(
                         "backup_packs",
                         "packing and repairing the backup",
@@ -162,7 +170,7 @@ public final class BackupTask implements AutoCloseable {
         this.backup = bucket == null
                 ? null
                 : new ContinuousBackup(
-                        bucket, keys, BucketPolicy.of(config.get(BackupSettings.LOCK)), host, shards, feed.cuts());
+                        bucket, keys, BucketPolicy.of(lock), host, shards, feed.cuts());
         all.forEach(duties.ofServer()::add);
         if (backup != null) {
             Duty.start("backup-maintenance", null, List.of(erasing, locking, packing));
@@ -192,7 +200,7 @@ public final class BackupTask implements AutoCloseable {
 
     private Duty duty(String name, String work, Duty.Step step) {
         return new Duty(name, work, step)
-                .every(PAUSE_MAX)
+                .every(period)
                 .retryAfter(Collections.min(List.of(interval, Duration.ofSeconds(1))), PAUSE_MAX)
                 .awaitedWhen(() -> closing || waiting.get() > 0)
                 .stuckAfter(STUCK_AFTER);
@@ -222,7 +230,10 @@ public final class BackupTask implements AutoCloseable {
                         (double) erasuresLeft());
     }
 
-    /** Whether a backup is configured. */
+    /** As {@link BucketMaintenance#lockedUntil}; null unless this node writes the backup. */
+ public @Nullable Instant lockedUntil() { return backup != null && leads ? backup.maintenance().lockedUntil() : null; }
+
+ /** Whether a backup is configured. */
     public boolean isOn() {
         return backup != null;
     }
@@ -249,7 +260,9 @@ public final class BackupTask implements AutoCloseable {
                         sentence("fails, and is tried again", copying.failure()),
                         sentence("waits", otherWriter),
                         sentence("is damaged, and not yet repaired", finding(BucketMaintenance::damage)),
-                        sentence("cannot remove an erased value, and tries again", leads ? erasing.failure() : null))
+                        sentence("cannot remove an erased value, and tries again", leads ? erasing.failure() : null),
+ sentence("may still have an erased value", finding(BucketMaintenance::archived)),
+ sentence("is not locked", finding(BucketMaintenance::unlocked)))
                 .filter(sentence -> !sentence.isEmpty())
                 .findFirst()
                 .orElse("");
@@ -364,7 +377,7 @@ public final class BackupTask implements AutoCloseable {
         uploadAtNanos = begin + interval.toNanos();
         uploaded = last;
         host.rememberBackup();
-        if (last && (writer.erasuresLeft() == 0 || erasing.failure() != null)) {
+        if (last && (writer.erasuresLeft() == 0 || erasing.failure() != null || finding(BucketMaintenance::archived) != null)) {
             writer.copyStamps(dataDirectory);
             writer.release();
             finished = true;

@@ -17,7 +17,9 @@ import io.blockdb.db.format.FileCopies;
 import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.db.index.OpenLedger;
+import io.blockdb.db.signing.CheckpointSignatures;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.ReadableFile;
 import io.blockdb.ledger.DivergedException;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerCopy;
@@ -50,9 +52,9 @@ import org.slf4j.LoggerFactory;
  *   previous backup, or an unfinished one.
  * </ol>
  *
- * <p>Crashes: the next run continues an interrupted one. The files of an earlier backup are not changed, with two
- * exceptions: a longer file replaces the last segment, and index files that are no longer needed are deleted at the
- * end.
+ * <p>Crashes: the next run continues an interrupted one. The files of an earlier backup are read again, and not changed
+ * unless they are damaged. A longer file replaces the last segment, and index files that are no longer needed are
+ * deleted at the end.
  *
  * <p>Threading: one thread; values may be erased meanwhile.
  */
@@ -190,7 +192,7 @@ public final class Backup {
             LedgerPoint through =
                     copyLedger(target, ledgerId, before == null ? Ledger.GENESIS : before.head(), wanted, files);
             files.addAll(copyIndex(target, index));
-            TimeStampCopier.between(options.environment(), source.root(), target.root(), ledgerId, through.blocks());
+            TimeStampCopier.backUp(options.environment(), source.root(), target.root(), ledgerId, through.blocks());
             MemberList.copy(fileSystem, source.root(), target.root());
             boolean keys = copyKeys(target) || (before != null && before.keys());
             if (!options.readOnly() && notSigned.isEmpty() && noted != null && noted.treeSize() < through.blocks()) {
@@ -200,8 +202,8 @@ public final class Backup {
             if (options.readOnly() && covered < through.blocks() && notSigned.isEmpty()) {
                 notSigned = "only the process that writes to the database can sign";
             }
-            long time = options.environment().clock().micros();
-            finish(
+            if (covered == 0 && before != null && before.checkpoint()) { requireOldCheckpoint(target); }
+ long time = options.environment().clock().micros(); finish(
                     target,
                     new BackupFormat.Content(
                             ledgerId,
@@ -229,7 +231,15 @@ public final class Backup {
         }
     }
 
-    /** An erasure has extended the copy, and a restore with keys would refuse its unsigned end. */
+    /** No new checkpoint replaces that of the earlier backup, so a restore depends on it. */
+ private void requireOldCheckpoint(DataDirectory target) throws IOException {
+ Checkpoint old = BackupRestore.checkpoint(fileSystem, target.root());
+ LedgerIntegrityCheck proof = new LedgerIntegrityCheck(old.treeSize());
+ proof.run(open.ledger(), bytes -> {});
+ if (!old.root().equals(proof.root()) || CheckpointSignatures.problem(old, proof.keys()) != null) {
+ throw new BackupRefusedException(target.root() + " has a damaged checkpoint, and no other is at hand; choose another directory"); } }
+
+ /** An erasure has extended the copy, and a restore with keys would refuse its unsigned end. */
     private Checkpoint signAgain(PrefixSigner signer, LedgerPoint end, Checkpoint older) throws IOException {
         try {
             return signer.sign(end.blocks());
@@ -380,17 +390,16 @@ public final class Backup {
         return files;
     }
 
-    /** Copies the private keys if requested. */
+    /** Copies the private keys if requested, and compares those that the copy has. */
     private boolean copyKeys(DataDirectory target) throws IOException {
         boolean any = false;
-        if (how.withKeys()) {
-            for (String name : fileSystem.list(source.keys())) {
-                if (name.endsWith(".pem")) {
-                    copies.copy(source.keys().resolve(name), target.keys().resolve(name), true);
-                    any = true;
-                }
-            }
-        }
+        for (String name : fileSystem.list(source.keys())) {
+ Path to = target.keys().resolve(name);
+ if (name.endsWith(".pem") && (how.withKeys() || fileSystem.exists(to))) {
+ try (ReadableFile key = fileSystem.openForReading(source.keys().resolve(name))) {
+ if (!fileSystem.exists(to)) { copies.copy(key, to, true); }
+ else if (!copies.same(key, to)) { throw new BackupRefusedException(to + " differs from the key of the database, so one of them is damaged. Keep this copy, and choose another directory"); } }
+ any = true; } }
         fileSystem.syncDirectory(target.keys());
         return any;
     }

@@ -36,13 +36,12 @@ import org.jspecify.annotations.Nullable;
  * Creates a database from a backup, and proves it before anybody opens it.
  *
  * <ol>
- * <li>Copy the ledger into a temporary directory beside the target, named like the target with {@code .restoring}
- *   appended, and read the copy back.
+ * <li>Copy the ledger into a temporary directory inside the target, and read the copy back.
  * <li>Check the whole ledger: chain, roots, values, erasures. Compare its root with the backup's checkpoint, and check
  *   the checkpoint with keys that the caller trusts, or else with the keys that the ledger names. Trusted keys must
  *   have signed every block.
  * <li>Rebuild the index. The one in the backup is not used, because nothing proves it.
- * <li>Rename the directory.
+ * <li>Move the files into the target.
  * </ol>
  *
  * <p>Crashes: the next run continues with the temporary directory.
@@ -90,13 +89,12 @@ public final class BackupRestore {
         RestoreResult result;
         try (DataDirectory from = DataDirectory.open(fileSystem, backup, true, false)) {
             BackupFormat.Content content = content(from.root());
-            result = copy(from, temporary, content, checkpoint(from.root(), content), dropUnsigned);
+            result = copy(from, temporary, content, content.checkpoint() ? checkpoint(fileSystem, from.root()) : null, dropUnsigned);
         }
         if (result.isReadOnly()) {
             DataDirectory.markAsPast(fileSystem, temporary);
         }
-        finish(temporary);
-        return result;
+        finish(); return result;
     }
 
     /** Checks the target, and returns the temporary directory. */
@@ -130,7 +128,7 @@ public final class BackupRestore {
                             + ". A restore without keys takes them too. Unless the backup has"
                             + " shards, 'restore --drop-unsigned' leaves them out, and lists their entries");
         }
-        place.checkTemporary(temporary);
+        place.create();
         bytesTotal = 2
                 * content.files().stream()
                         .filter(file -> file.name().startsWith("ledger/"))
@@ -149,8 +147,8 @@ public final class BackupRestore {
             throw new BackupRefusedException(from.root() + " cannot be proved: " + e.getMessage(), e);
         }
         // The stamps of all shards lie at the top of a data directory.
-        TimeStampCopier.between(
-                options.environment(), from.root(), place.temporary(), report.ledgerId(), report.blocks());
+        long damaged;
+ try (LossReport lost = new LossReport(fileSystem, place.temporary())) { TimeStampCopier.restore(options.environment(), from.root(), place.temporary(), report, lost); damaged = lost.damagedObjects(); }
         MemberList.copy(fileSystem, from.root(), temporary);
         opener.openAndClose(temporary, options.withCheckpointAtClose(false));
         End end = copied.end;
@@ -164,9 +162,7 @@ public final class BackupRestore {
                         false,
                         0,
                         0),
-                head.entries() - end.entries(),
-                0,
-                0);
+                head.entries() - end.entries(), 0, damaged);
     }
 
     private Copied copyAll(DataDirectory from, Path temporary, BackupFormat.Content content) throws IOException {
@@ -216,9 +212,8 @@ public final class BackupRestore {
                 blocks -> 0);
     }
 
-    /** Gives the temporary directory the name of the target. */
-    void finish(Path temporary) throws IOException {
-        place.finish(temporary);
+    /** Moves the files into the target. */
+ void finish() throws IOException { place.finish();
     }
 
     private BackupFormat.Content content(Path root) throws IOException {
@@ -280,11 +275,10 @@ public final class BackupRestore {
         progress.done(bytesDone += bytes, bytesTotal);
     }
 
-    private @Nullable Checkpoint checkpoint(Path root, BackupFormat.Content content) throws IOException {
+    /** Reads the checkpoint of a copy. */
+ static Checkpoint checkpoint(FileSystem fileSystem, Path root) throws IOException {
         Path path = root.resolve(BackupFormat.CHECKPOINT_NAME);
-        if (!content.checkpoint()) {
-            return null;
-        }
+        
         if (!fileSystem.exists(path)) {
             throw new BackupRefusedException(root + " has lost its checkpoint: the file CHECKPOINT is missing");
         }

@@ -126,11 +126,10 @@ public final class BucketAudit implements BucketScanner.Sink {
         try {
             aimAt(Objects.requireNonNull(newest));
             scan(0, true);
-            if (!damage.isEmpty()) {
-                throw damage.get(0);
-            }
-            objects.requireNoneHidden();
-            BucketReport report = prove(true, objects.oldValues());
+            requireNoDamage();
+ BucketReport report = prove(true, objects.oldValues());
+ damage.addAll(BucketFiles.read(objects, report.ledgers(), (name, content) -> {}));
+ requireNoDamage();
             objects.requireNoCopyOfValues();
             return report;
         } catch (CorruptionException e) {
@@ -138,7 +137,9 @@ public final class BucketAudit implements BucketScanner.Sink {
         }
     }
 
-    /** Finds the last point that can be proved. One ledger without trusted keys can end at any block. */
+    private void requireNoDamage() throws CorruptionException { if (!damage.isEmpty()) { throw damage.get(0); } objects.requireNoneHidden(); }
+
+ /** Finds the last point that can be proved. One ledger without trusted keys can end at any block. */
     Point lastProved(Predicate<List<End>> early) throws IOException {
         earlyEnough = early;
         scan(0, true);

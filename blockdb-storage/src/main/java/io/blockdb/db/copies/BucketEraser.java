@@ -3,6 +3,7 @@ package io.blockdb.db.copies;
 import static io.blockdb.db.copies.BucketFormat.LENGTH_MAX;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Bucket.Version;
 import io.blockdb.db.copies.BucketFormat.Values;
 import io.blockdb.db.copies.PackFormat.Boundary;
@@ -14,13 +15,16 @@ import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Removes erased values from the bucket, one object at a time: first from the packs, and then from the steps. It deletes
  * an object that it cannot read, because the value may be in it. A repair then writes the other values again.
+ * A pack in an archive class waits until it can be read, and the other objects do not wait for it.
  *
  * <p>Threading: the thread that writes the packs, so that no pack is written between reading and erasing a value.
  */
@@ -32,7 +36,12 @@ final class BucketEraser {
     private final BucketWriter writer;
     private final PackStore packs;
     private final Countdown collecting;
-    private final Set<PackRange> done = new HashSet<>();
+    private final Countdown archivePause;
+
+ /** The packs that may still have values of earlier batches, with the bucket's refusal to read them. */
+ private final Map<PackRange, String> archived = new ConcurrentHashMap<>();
+
+ private final Set<PackRange> done = new HashSet<>();
     private BucketWriter.@Nullable ErasureBatch batch;
 
     BucketEraser(BucketObjects objects, BucketWriter writer, PackStore packs, InstantSource clock) {
@@ -40,25 +49,29 @@ final class BucketEraser {
         this.writer = writer;
         this.packs = packs;
         this.collecting = new Countdown(clock);
-    }
+ this.archivePause = new Countdown(clock); }
+
+ /** One refusal to read an archived pack, or null. Any thread may ask. */
+ @Nullable String archived() { return archived.values().stream().findFirst().orElse(null); }
 
     /** As {@link BucketMaintenance#erase}. */
     boolean eraseSome(boolean hurry) throws IOException {
         if (batch == null && !hurry && !collecting.hasEnded()) {
             return false;
         }
-        BucketWriter.ErasureBatch next = writer.erasureBatch();
+        boolean retry = archived.isEmpty() || archivePause.hasEnded();
+ BucketWriter.ErasureBatch next = writer.erasureBatch(retry);
         if (next == null) {
             return false;
         }
         if (!next.equals(batch)) {
             batch = next;
             done.clear();
-        }
+ if (retry) { archivePause.start(COLLECTING); } else { done.addAll(archived.keySet()); } }
         for (PackRange range : affected(next.shards())) {
             if (!done.contains(range)) {
-                eraseInPack(range, next.shards());
-                done.add(range);
+                try { eraseInPack(range, next.shards()); archived.remove(range); } catch (Bucket.RefusedException refused) { if (!refused.isArchived()) { throw refused; } archived.put(range, String.valueOf(refused.getMessage())); }
+ done.add(range);
                 return true;
             }
         }
@@ -71,7 +84,7 @@ final class BucketEraser {
         if (writer.damage() != null) {
             return false; // The values of steps may overlap until the repair has deleted them.
         }
-        writer.finish(next);
+        writer.finish(next, archived.isEmpty());
         batch = null;
         return true;
     }
@@ -81,6 +94,7 @@ final class BucketEraser {
         Set<PackRange> affected = new LinkedHashSet<>(catalog.all());
         catalog.live().forEach(affected::remove);
         affected.removeIf(replaced -> !catalog.exists(replaced.values()));
+ affected.addAll(archived.keySet());
         for (int i = 0; i < erased.size(); i++) {
             int shard = i;
             affected.addAll(packs.having(erased.get(shard), boundary -> boundary.entries(shard)));
@@ -98,7 +112,9 @@ final class BucketEraser {
         PackValues values;
         try {
             values = packs.catalog().values(range);
-        } catch (CorruptionException damage) {
+ // The batches that it has missed are forgotten, so it is compared with the ledgers.
+ if (archived.containsKey(range) && !packs.checkValues(range, values)) { throw new CorruptionException(range.values(), 0, 0, "it does not have the values of its pack"); }
+ } catch (CorruptionException damage) {
             packs.reportDamage(range.values(), damage);
             deleteUpTo(packs.catalog().name(range.values()));
             packs.list(); // Another writer may have merged it.

@@ -8,6 +8,9 @@ import io.blockdb.db.copies.BucketFormat.Point;
 import io.blockdb.db.format.MemberList;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +41,9 @@ public final class BucketMaintenance {
     private final BucketCleaner cleaner;
     private final BucketScrubber scrubber;
     private final BucketStamps stamps;
-    private final LockRenewer locks;
+    private final LockWatch watch;
+ private final LockRenewer locks;
+ private final InstantSource clock;
     private final Countdown filesPause;
     private final Countdown testPause;
     private final Countdown membersPause;
@@ -47,8 +52,8 @@ public final class BucketMaintenance {
     private volatile @Nullable String missingRight;
     private volatile @Nullable String olderMember;
 
-    /** The list of members that the bucket is known to have. */
-    private volatile String members = "";
+    /** The list of members that the bucket is known to have; null if that must be read. */
+ private volatile @Nullable String members;
 
     private boolean valuesReplaced;
     private boolean stampsDue;
@@ -64,7 +69,9 @@ public final class BucketMaintenance {
         this.cleaner = new BucketCleaner(objects, packs, policy);
         this.scrubber = new BucketScrubber(objects, writer, packs, policy.clock());
         this.stamps = new BucketStamps(objects, writer, policy);
-        this.locks = new LockRenewer(objects, writer, packs, stamps, policy);
+        this.watch = new LockWatch(objects, packs, stamps, policy);
+ this.locks = new LockRenewer(objects, writer, packs, stamps, policy, watch);
+ this.clock = policy.clock();
         this.filesPause = new Countdown(policy.clock());
         this.testPause = new Countdown(policy.clock());
         this.membersPause = new Countdown(policy.clock());
@@ -79,7 +86,7 @@ public final class BucketMaintenance {
         return writer.newest() != null && writer.erasuresLeft() > 0 && eraser.eraseSome(hurry);
     }
 
-    /** Renews locks. */
+    /** Renews locks, and reads when they end. */
     public boolean renewLocks() throws IOException {
         Point newest = writer.newest();
         return newest != null && locks.renewSome(newest);
@@ -98,8 +105,9 @@ public final class BucketMaintenance {
         }
         if (scrubber.beginRound()) {
             stamps.forget();
-            members = "";
-            valuesReplaced = true;
+            members = null;
+ new BucketMark(objects).repair();
+ valuesReplaced = true;
             stampsDue = true;
         }
         if (filesPause.hasEnded()) {
@@ -172,16 +180,12 @@ public final class BucketMaintenance {
 
     /** Copies the new time stamps of a server's data directory, and its list of members. */
     public void copyFiles(Bucket dataDirectory) throws IOException {
-        stamps.copy(dataDirectory);
         byte[] file = dataDirectory.get(MemberList.FILE_NAME, LENGTH_MAX);
         String own = file == null ? "" : new String(file, UTF_8);
         if (!own.equals(members)) {
-            BucketNote note = BucketNote.read(objects, BucketNote.MEMBERS);
-            if (!note.text().equals(own)) {
-                note.replace(objects, own);
-            }
-            members = own;
-        }
+            BucketNote.read(objects, BucketNote.MEMBERS).update(objects, own);
+members = own; }
+ stamps.copy(dataDirectory);
     }
 
     /** An object that is lost or damaged and not yet written again, or null. */
@@ -190,7 +194,19 @@ public final class BucketMaintenance {
         return steps != null ? steps.reason() : packs.damage();
     }
 
-    /** Why the bucket would not be accepted for a new backup, or null. */
+    /** The earliest end of a lock that a restore needs, as the bucket states it: the epoch for none, null if unknown. */
+ public @Nullable Instant lockedUntil() { Map.Entry<String, Instant> first = watch.earliest(); return first == null ? null : first.getValue(); }
+
+ /** Names an object that a restore needs and that can be deleted although locks are asked for; or null. */
+ public @Nullable String unlocked() { Map.Entry<String, Instant> first = watch.earliest();
+ return first == null || first.getValue().isAfter(clock.instant()) ? null
+ : objects.url() + "/" + first.getKey() + " can be deleted: " + (first.getValue().equals(Instant.EPOCH) ? "the bucket states no lock" : "its lock has ended at " + first.getValue())
+ + ". Allow s3:PutObjectRetention and s3:GetObjectRetention, and check the clock"; }
+
+ /** Names an archived object that may still have an erased value, or null. */
+ public @Nullable String archived() { return writer.erasuresLeft() == 0 ? null : eraser.archived(); }
+
+ /** Why the bucket would not be accepted for a new backup, or null. */
     public @Nullable String unfit() {
         return unfit;
     }

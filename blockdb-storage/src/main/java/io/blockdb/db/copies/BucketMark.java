@@ -46,13 +46,9 @@ record BucketMark(BucketObjects objects) {
         }
     }
 
-    void check() throws IOException {
-        if (objects.names(NAME, "", 1).contains(NAME) && !says(expected())) {
-            throw new CorruptionException(NAME, 0, 0, "expected '" + new String(expected(), UTF_8).strip() + "'");
-        }
-    }
+    boolean isRightOrMissing() throws IOException { return says(expected()) || !objects.names(NAME, "", 1).contains(NAME); }
 
-    /** Claims an empty bucket, and tests that it refuses a second write. Two writers rely on that. */
+/** Claims an empty bucket, and tests that it refuses a second write. Two writers rely on that. */
     void claim() throws IOException {
         Bucket bucket = objects.bucket();
         List<String> other = objects.isBackup() ? List.of() : bucket.list("", "", 1);

@@ -289,7 +289,10 @@ public final class BucketObjects {
         }
     }
 
-    /** @throws CorruptionException if the object is missing, damaged or longer than the limit */
+    /** Reads an object, or returns null if it is in an archive class. */
+ static <T> @Nullable T ifOnline(Request<@Nullable T> read) throws IOException { try { return read.send(); } catch (Bucket.RefusedException refused) { if (!refused.isArchived()) { throw refused; } return null; } }
+
+ /** @throws CorruptionException if the object is missing, damaged or longer than the limit */
     <T> T load(String name, int limit, Parser<T> parser) throws IOException {
         return load(name, (same, version) -> parser.parse(name, read(name, version, limit)));
     }
@@ -299,7 +302,7 @@ public final class BucketObjects {
             return loader.load(name, null);
         } catch (CorruptionException damage) {
             for (Version version : retry == null ? List.<Version>of() : readableVersions(name, "", 1)) {
-                T hidden = version.latest() ? null : ifIntact(() -> loader.load(name, version.id()));
+                T hidden = version.latest() ? null : loadHidden(damage, version, loader);
                 if (hidden != null) {
                     hiding = damage.toldAs(damage.reason() + ", but an older version is intact");
                     return hidden;
@@ -309,7 +312,15 @@ public final class BucketObjects {
         }
     }
 
-    private byte[] read(String name, @Nullable String version, int limit) throws IOException {
+    private <T> @Nullable T loadHidden(CorruptionException damage, Version version, Loader<T> loader) throws IOException {
+ try { return ifIntact(() -> loader.load(version.name(), version.id())); }
+ catch (Bucket.RefusedException refused) {
+ if (!refused.isDenied()) { throw refused; }
+ throw new Bucket.RefusedException(url() + "/" + version.name() + " is hidden by a delete marker, or was overwritten (" + damage.reason() + "). Its version " + version.id()
+ + " still exists. Allow s3:GetObjectVersion, or delete what hides it. " + refused.getMessage(), true); } }
+
+ /** Reads one version, and looks for no other. */
+ byte[] read(String name, @Nullable String version, int limit) throws IOException {
  return cipher.decrypt(name, 0, readStored(name, version, limit)); }
 
  /** Reads an object without decrypting it. */
@@ -416,10 +427,8 @@ public final class BucketObjects {
         return load(pointName(number), limit, (name, object) -> BucketFormat.point(name, object, number, limit));
     }
 
-    /** The number of the newest point that exists, or -1. */
-    long lastPoint() throws IOException {
-        return lastPointBelow(Long.MAX_VALUE);
-    }
+    /** The number of the newest point that exists, also a hidden one; or -1. A reader would take that for the newest. */
+ long lastPoint() throws IOException { List<String> first = storedNames(POINTS, "", 1); return first.isEmpty() ? -1 : reversed(number(first.get(0))); }
 
     private long lastPointBelow(long end) throws IOException {
         List<String> first = names(POINTS, end > FIRST_POINT ? "" : pointName(end), 1);

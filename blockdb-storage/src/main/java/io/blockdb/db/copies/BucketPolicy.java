@@ -49,11 +49,6 @@ public record BucketPolicy(Duration lock, InstantSource clock, int packSteps, in
         return lock.isZero() ? Duration.ofHours(1) : min(lock.dividedBy(4), Duration.ofHours(1));
     }
 
-    /** @param time of a block, in microseconds since the Unix epoch */
-    boolean isOlder(long time, Duration age) {
-        return clock.millis() - time / 1000 >= age.toMillis();
-    }
-
     /** Whether a lock that began with a version has ended. A directory has no locks. */
     boolean hasOutlived(Version version, Duration firstLock) {
         Instant written = version.time();

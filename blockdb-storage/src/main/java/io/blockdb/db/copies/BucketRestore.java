@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates a data directory from a continuous backup. It writes the ledgers while {@link BucketAudit} reads them, builds
- * their indexes, and gives the directory its name when all is proved. If it may drop blocks, it first reads the backup
+ * their indexes, and moves them into place when all is proved. If it may drop blocks, it first reads the backup
  * once to find where to end.
  *
  * <p>Crashes: a file in the temporary directory says which steps the ledgers there have. The next run with the same
@@ -102,7 +102,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
 
     /** As {@code ContinuousBackup.restore}. */
     public RestoreResult run(CopyProgress progress) throws IOException {
-        target.checkTemporary(target.begin());
+        target.begin();
         if (isSalvage()) {
             objects.skipUnreadable();
         }
@@ -117,16 +117,12 @@ public final class BucketRestore implements BucketAudit.Receiver {
                 }
             }
         }
-        String members = BucketNote.read(objects, BucketNote.MEMBERS).text();
-        if (!members.isEmpty()) {
-            new FileCopies(fileSystem).write(members.getBytes(UTF_8), temporary.resolve(MemberList.FILE_NAME));
-        }
         if (result.isReadOnly()) {
             DataDirectory.markAsPast(fileSystem, temporary);
         }
         delete(PROGRESS);
         fileSystem.syncDirectory(temporary);
-        target.finish(temporary);
+        target.finish();
         return result;
     }
 
@@ -144,11 +140,10 @@ public final class BucketRestore implements BucketAudit.Receiver {
 
     /** Returns null if it must be repeated with an earlier end. */
     private @Nullable RestoreResult attempt(long first, CopyProgress progress) throws IOException {
-        Point proved = isStrict()
-                ? null
-                : new BucketAudit(objects, request.trusted(), isSalvage(), progress).lastProved(this::canEnd);
         BucketAudit audit = new BucketAudit(objects, request.trusted(), isSalvage(), progress);
-        Point goal = proved != null ? proved : Objects.requireNonNull(audit.newest());
+ Point proved = null;
+ if (!isStrict()) { target.create(); proved = audit.lastProved(this::canEnd); audit = new BucketAudit(objects, request.trusted(), isSalvage(), progress); }
+Point goal = proved != null ? proved : Objects.requireNonNull(audit.newest());
         Point cut = cutAt(audit.catalog(), goal);
         prepare(first, goal.shards().size());
         try (LossReport lost = new LossReport(fileSystem, temporary)) {
@@ -160,8 +155,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
                 }
             }
             List<CorruptionException> damage = new ArrayList<>(audit.damage());
-            BucketStamps.restore(
-                    objects, Buckets.directory(options.environment(), temporary), report.ledgers(), damage::add);
+            damage.addAll(BucketFiles.read(objects, report.ledgers(), Buckets.directory(options.environment(), temporary)::put));
             for (CorruptionException object : damage) {
                 lost.object(object);
             }
@@ -174,8 +168,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
                 .allMatch(limit -> ends.get(limit.getKey()).entries() <= limit.getValue());
     }
 
-    private void prepare(long first, int shards) throws IOException {
-        DataDirectory.unmarkAsPast(fileSystem, temporary);
+    private void prepare(long first, int shards) throws IOException { target.create(); DataDirectory.unmarkAsPast(fileSystem, temporary);
         delete(RestoreResult.LOST);
         delete(MemberList.FILE_NAME);
         if (first == 0) {

@@ -90,9 +90,9 @@ final class BucketScrubber {
     boolean readSome(Point newest) throws IOException {
         if (!unread.isEmpty()) {
             PackRange range = unread.iterator().next();
-            if (packs.catalog().live().contains(range)) {
-                packs.check(range);
-            }
+            // If it cannot be read, the others come before the next attempt.
+ unread.remove(range); unread.add(range);
+ if (packs.catalog().live().contains(range)) { packs.check(range); }
             unread.remove(range);
             return true;
         }

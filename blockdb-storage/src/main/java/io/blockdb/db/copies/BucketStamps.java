@@ -7,6 +7,7 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.RestoreReport;
+import io.blockdb.db.format.MemberList;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,24 +17,30 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The time stamps in a continuous backup. A new one is an object of its own, and hundreds of these become a bundle. A
- * stamp that is lost or damaged is copied from the data directory again.
+ * stamp that is lost or damaged is copied from the data directory again. An {@link Inventory} lists them.
  *
  * <p>Threading: any thread.
  */
 final class BucketStamps {
-    private static final String BUNDLES = "stamps/";
+    static final String BUNDLES = "stamps/";
     private static final int KIND = 'T';
     private static final int BUNDLE_STAMPS = 500;
     private static final int BUNDLE_BYTES = 4 << 20;
+
+ /** Stands for the size of a lost bundle, so that new stamps never make up for it. */
+ private static final long LOST = 9_999_999_999L;
 
     private final BucketObjects objects;
     private final BucketWriter writer;
@@ -46,10 +53,15 @@ final class BucketStamps {
     /** The stamps that are in no bundle. */
     private final SortedSet<String> loose = new TreeSet<>();
 
-    /** Those of them that are the same as in the data directory. A stamp has no checksum. */
-    private final Set<String> compared = new HashSet<>();
+    /** The checksums of those that were found intact. */
+    private final SortedMap<String, Long> intact = new TreeMap<>();
 
-    private final Set<String> bundled = new HashSet<>();
+    /** Those that are damaged, and that the data directory has intact. */
+    private final Set<String> replaceable = new HashSet<>();
+
+    private BucketNote note = new BucketNote(BucketNote.INVENTORY, -1, "", null);
+
+private final Set<String> bundled = new HashSet<>();
     private boolean listed;
 
     BucketStamps(BucketObjects objects, BucketWriter writer, BucketPolicy policy) {
@@ -70,15 +82,14 @@ final class BucketStamps {
         }
         if (readingPause.hasEnded()) {
             bundles.clear();
-            compared.clear();
+            intact.clear();
             readingPause.start(BucketScrubber.READING_PERIOD);
         }
         List<String> names = objects.names(BUNDLES, "", Integer.MAX_VALUE);
         bundles.keySet().retainAll(names);
         for (String name : names) {
             if (!bundles.containsKey(name)) {
-                Map<String, byte[]> stamps = BucketObjects.ifIntact(() -> readBundle(objects, name));
-                bundles.put(name, stamps == null ? Set.of() : Set.copyOf(stamps.keySet()));
+                Map<String, byte[]> stamps = BucketObjects.ifIntact(() -> readBundle(name)); bundles.put(name, stamps == null ? Set.of() : Set.copyOf(stamps.keySet()));
             }
         }
         bundled.clear();
@@ -86,6 +97,8 @@ final class BucketStamps {
         loose.clear();
         loose.addAll(TimeStampCopier.names(objects.bucket()));
         loose.removeIf(bundled::contains);
+ intact.keySet().retainAll(loose);
+ note = BucketNote.read(objects, BucketNote.INVENTORY);
         listed = true;
     }
 
@@ -96,28 +109,71 @@ final class BucketStamps {
 
     synchronized List<String> bundleNames() throws IOException {
         list();
-        return List.copyOf(bundles.keySet());
+        return bundles.keySet().stream().filter(name -> !Objects.requireNonNull(bundles.get(name)).isEmpty()).toList();
     }
 
-    /** Copies the stamps of a data directory that the bucket lacks. */
+
+    /** Copies the stamps of a data directory that the bucket lacks, and brings the inventory up to date. */
     synchronized void copy(Bucket directory) throws IOException {
+        list();
+        Inventory before = Inventory.parse(note.text());
         for (String name : TimeStampCopier.names(directory)) {
-            list();
-            byte[] stamp = loose.contains(name) || bundled.contains(name)
-                    ? null
-                    : directory.get(name, TimeStampCopier.LENGTH_MAX);
-            if (stamp != null) {
+            byte[] stamp = loose.contains(name) || bundled.contains(name) ? null : directory.get(name, TimeStampCopier.LENGTH_MAX);
+            if (stamp != null && (!before.has(name) || isSound(name, stamp, before))) {
                 // If another member was first, its stamp stays.
-                objects.bucket().put(name, objects.cipher().encrypt(name, 0, stamp), writer.lockedUntil(policy.packLock(true)));
+                if (objects.bucket().put(name, objects.cipher().encrypt(name, 0, stamp), writer.lockedUntil(policy.packLock(true)))) {
+                    intact.put(name, Inventory.checksum(stamp));
+                }
                 loose.add(name);
+            }
+        }
+        checkLoose(directory, before);
+        writeInventory(before, directory.read(MemberList.FILE_NAME, null, 0) != null);
+    }
+
+    /** Whether a stamp of the data directory may replace one in the bucket, which another member may have made. */
+    private static boolean isSound(String name, byte[] own, Inventory listed) {
+        return listed.accepts(name, own) || TimeStampCopier.isWellFormed(name, own);
+    }
+
+    private void checkLoose(Bucket directory, Inventory listed) throws IOException {
+        replaceable.clear();
+        for (String name : loose) {
+            if (!intact.containsKey(name)) {
+                byte[] own = directory.get(name, TimeStampCopier.LENGTH_MAX);
+                byte[] stamp = readLoose(name);
+                if (stamp != null && listed.accepts(name, stamp, own)) {
+                    intact.put(name, Inventory.checksum(stamp));
+                } else if (own != null && isSound(name, own, listed)) {
+                    replaceable.add(name);
+                }
             }
         }
     }
 
+    /** A lost stamp stays in the inventory. So does a lost bundle, unless as many stamps were copied in its place. */
+    private void writeInventory(Inventory before, boolean members) throws IOException {
+        Inventory now = new Inventory(new TreeMap<>(intact));
+        bundles.forEach((name, stamps) -> now.items().put(name, (long) stamps.size()));
+        now.items().entrySet().removeIf(item -> item.getKey().startsWith(BUNDLES) && item.getValue() == 0);
+        boolean fewer = bundled.size() + intact.size() + replaceable.size() < before.stamps();
+        before.items().forEach((name, number) -> {
+            if (name.startsWith(BUNDLES) ? fewer : name.startsWith(TimeStampCopier.ANCHORS) && !bundled.contains(name)) {
+                now.items().putIfAbsent(name, name.startsWith(BUNDLES) ? LOST : number);
+            }
+        });
+        if (members) {
+            now.items().put(BucketNote.MEMBERS, 0L);
+        }
+        listed = false;
+        note = note.update(objects, now.text());
+        listed = true;
+    }
+
     /** Writes a bundle if one is due, or deletes the stamps that bundles have. Returns whether there may be more to do. */
     synchronized boolean bundle(Bucket directory) throws IOException {
-        list();
-        if (loose.size() < BUNDLE_STAMPS && !anyDiffers(directory)) {
+        copy(directory);
+        if (intact.size() < BUNDLE_STAMPS && replaceable.isEmpty()) {
             if (!bundled.isEmpty()) {
                 objects.bucket()
                         .deleteVersions(objects.versions(TimeStampCopier.ANCHORS).stream()
@@ -128,68 +184,41 @@ final class BucketStamps {
             return false;
         }
         listed = false;
+        Inventory known = new Inventory(intact);
         ByteWriter out = new ByteWriter(1024);
         for (Iterator<String> names = loose.iterator(); names.hasNext() && out.size() < BUNDLE_BYTES; ) {
             String name = names.next();
             byte[] own = directory.get(name, TimeStampCopier.LENGTH_MAX);
-            out.text(name).sized(own != null ? own : readLoose(objects, name));
+            byte[] stamp = own != null && (replaceable.contains(name) || known.accepts(name, own)) ? own : readLoose(name);
+            if (stamp != null && (replaceable.contains(name) || (known.has(name) && known.accepts(name, stamp)))) {
+                out.text(name).sized(stamp);
+            } else {
+                intact.remove(name);
+            }
         }
         writer.preparePack();
-        String name = BUNDLES + BucketObjects.path(bundles.isEmpty() ? 0 : BucketObjects.number(bundles.lastKey()) + 1);
+        SortedSet<String> taken = new TreeSet<>(bundles.keySet());
+ taken.addAll(Inventory.parse(note.text()).below(BUNDLES));
+ String name = BUNDLES + BucketObjects.path(taken.isEmpty() ? 0 : BucketObjects.number(taken.last()) + 1);
         objects.put(name, BucketFormat.seal(KIND, BucketFormat.PACKED, out), policy.until(policy.lock()));
-        bundles.put(name, Set.copyOf(readBundle(objects, name).keySet()));
+        bundles.put(name, Set.copyOf(readBundle(name).keySet()));
         return true;
     }
 
-    private boolean anyDiffers(Bucket directory) throws IOException {
-        for (String name : loose) {
-            byte[] own = compared.contains(name) ? null : directory.get(name, TimeStampCopier.LENGTH_MAX);
-            if (own != null && !Arrays.equals(own, BucketObjects.ifIntact(() -> readLoose(objects, name)))) {
-                return true;
-            }
-            compared.add(name);
-        }
-        return false;
+    private byte @Nullable [] readLoose(String name) throws IOException {
+        return BucketObjects.ifIntact(() -> objects.read(name, null, TimeStampCopier.LENGTH_MAX));
     }
 
-    private static byte[] readLoose(BucketObjects objects, String name) throws IOException {
-        return objects.load(name, TimeStampCopier.LENGTH_MAX, (unused, object) -> object);
+    private Map<String, byte[]> readBundle(String name) throws IOException {
+        return objects.load(name, LENGTH_MAX, BucketStamps::parseBundle);
     }
 
-    private static Map<String, byte[]> readBundle(BucketObjects objects, String bundle) throws IOException {
-        ByteReader in =
-                objects.load(bundle, LENGTH_MAX, (name, object) -> BucketFormat.open(name, KIND, object, LENGTH_MAX));
+    static Map<String, byte[]> parseBundle(String name, byte[] object) throws IOException {
+        ByteReader in = BucketFormat.open(name, KIND, object, LENGTH_MAX);
         Map<String, byte[]> stamps = new HashMap<>();
         while (in.remaining() > 0) {
             stamps.put(in.text(), in.sized());
         }
         return stamps;
-    }
-
-    /** Writes the stamps of restored ledgers to their directory. A damaged bundle must not stop a restore. */
-    static void restore(
-            BucketObjects objects, Bucket directory, List<RestoreReport> ledgers, Consumer<CorruptionException> damage)
-            throws IOException {
-        Predicate<String> wanted = name ->
-                ledgers.stream().anyMatch(ledger -> TimeStampCopier.isOf(name, ledger.ledgerId(), ledger.blocks()));
-        List<String> loose = objects.names(TimeStampCopier.ANCHORS, "", Integer.MAX_VALUE);
-        List<String> names = new ArrayList<>(objects.names(BUNDLES, "", Integer.MAX_VALUE));
-        names.addAll(loose);
-        for (String name : names) {
-            try {
-                if (name.startsWith(BUNDLES)) {
-                    for (Map.Entry<String, byte[]> stamp :
-                            readBundle(objects, name).entrySet()) {
-                        if (wanted.test(stamp.getKey())) {
-                            directory.put(stamp.getKey(), stamp.getValue());
-                        }
-                    }
-                } else if (wanted.test(name) && directory.read(name, null, 0) == null) {
-                    directory.put(name, readLoose(objects, name));
-                }
-            } catch (CorruptionException e) {
-                damage.accept(e);
-            }
-        }
     }
 }

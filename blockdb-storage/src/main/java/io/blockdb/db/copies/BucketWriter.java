@@ -80,6 +80,7 @@ public final class BucketWriter {
 
     private List<BucketErasures> erasures = List.of();
     private @Nullable ErasureBatch batch;
+ private long postponed;
 
     /** The number of steps whose erasures have reached the bucket, and the number of their entries. */
     private long erasedSteps;
@@ -248,18 +249,22 @@ public final class BucketWriter {
 
     // ---- Erasures
 
-    /** The erasures to carry out, or null. It is the same batch until it is finished, or the writer has started again. */
-    synchronized @Nullable ErasureBatch erasureBatch() {
+    /**
+ * The erasures to carry out, or null. It is the same batch until it is finished, or the writer has started again.
+ *
+ * @param retry whether postponed erasures alone are reason enough for a batch
+ */
+ synchronized @Nullable ErasureBatch erasureBatch(boolean retry) {
         Point newest = newest();
-        if (newest != null && batch == null && newest.steps() == steps && erasuresLeft > 0) {
+        if (newest != null && batch == null && newest.steps() == steps && erasuresLeft > (retry ? 0 : postponed)) { postponed = 0;
             batch = new ErasureBatch(
                     newest, erasures.stream().map(shard -> shard.kept().drain()).toList(), erasuresLeft);
         }
         return newest == null ? null : batch;
     }
 
-    synchronized void finish(ErasureBatch done) throws IOException {
-        if (done.equals(batch)) {
+    /** @param complete false if some objects may still have its values. They then count until a batch is complete */
+ synchronized void finish(ErasureBatch done, boolean complete) throws IOException { if (done.equals(batch) && !complete) { batch = null; postponed = done.size; } else if (done.equals(batch)) {
             batch = null;
             erasedSteps = done.point.steps();
             erasedEntries = done.point.ends().stream().map(End::entries).toList();
@@ -272,7 +277,7 @@ public final class BucketWriter {
     }
 
     private void countErasures() {
-        erasuresLeft = (batch == null ? 0 : batch.size)
+        erasuresLeft = (batch == null ? postponed : batch.size)
                 + erasures.stream().mapToLong(shard -> shard.kept().size()).sum();
     }
 
@@ -443,8 +448,7 @@ public final class BucketWriter {
         version = Math.max(version, newest == null ? 0 : newest.version());
         signed = false;
         erasures = open;
-        batch = null;
-        erasedSteps = newest == null ? 0 : newest.erasedSteps();
+        batch = null; postponed = 0; erasedSteps = newest == null ? 0 : newest.erasedSteps();
         erasedEntries = erased;
         countErasures();
     }

@@ -77,7 +77,7 @@ public final class CutBackup {
         MemberList.copy(fileSystem, dataDirectory, target.resolve(ShardCopy.name(0)));
         for (int shard = 0; shard < sources.size(); shard++) {
             BackupReport one = written.shards().get(shard);
-            TimeStampCopier.between(
+            TimeStampCopier.backUp(
                     options.environment(),
                     dataDirectory,
                     target.resolve(ShardCopy.name(shard)),

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the data directory of a server from a backup of all shards. {@link BackupRestore} copies and proves each ledger up to
- * the cut. The directory gets its name when it has all of them.
+ * the cut. The files move into place when it has all of them.
  *
  * <p>Threading: one thread.
  */
@@ -96,7 +96,7 @@ public final class CutRestore {
                 fileSystem.syncDirectory(to);
             }
         }
-        restores.get(0).finish(temporary);
+        restores.get(0).finish();
         return reports;
     }
 

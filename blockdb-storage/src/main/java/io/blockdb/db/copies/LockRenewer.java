@@ -8,8 +8,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Renews the locks of the objects that a restore needs. It renews each kind after a third of its lock, and once after
@@ -18,16 +20,17 @@ import java.util.stream.LongStream;
  * <p>Threading: one thread.
  */
 final class LockRenewer {
-    private static final int AT_ONCE = 50;
+    static final int AT_ONCE = 50;
 
     /** Steps with a short lock follow the packs directly. A larger backup without packs keeps its first locks. */
-    private static final int STEPS_MAX = 100_000;
+    static final int STEPS_MAX = 100_000;
 
     private final BucketObjects objects;
     private final BucketWriter writer;
     private final PackStore packs;
     private final BucketStamps stamps;
     private final BucketPolicy policy;
+ private final LockWatch watch;
     private final Countdown finalPause;
     private final Countdown interimPause;
     private final Countdown stepsPause;
@@ -37,8 +40,7 @@ final class LockRenewer {
     /** Where the packs ended when they were last seen behind; -1 while they keep up. */
     private long stalledAt = -1;
 
-    LockRenewer(BucketObjects objects, BucketWriter writer, PackStore packs, BucketStamps stamps, BucketPolicy policy) {
-        this.objects = objects;
+    LockRenewer(BucketObjects objects, BucketWriter writer, PackStore packs, BucketStamps stamps, BucketPolicy policy, LockWatch watch) { this.watch = watch; this.objects = objects;
         this.writer = writer;
         this.packs = packs;
         this.stamps = stamps;
@@ -50,14 +52,12 @@ final class LockRenewer {
 
     /** Returns whether there may be more to do. */
     boolean renewSome(Point newest) throws IOException {
-        if (policy.lock().isZero() || (due.isEmpty() && !findDue(newest))) {
-            return false;
-        }
+        if (policy.lock().isZero()) { return false; }
+ if (due.isEmpty() && !findDue(newest)) { return watch.readSome(newest); }
         for (int i = 0; i < AT_ONCE && !due.isEmpty(); i++) {
             String name = due.remove();
             try {
-                renew(name);
-            } catch (IOException e) {
+                renew(name); watch.renewed(name); } catch (IOException e) {
                 due.add(name); // One object must not hold up the others.
                 throw e;
             }
@@ -103,16 +103,14 @@ final class LockRenewer {
         if (packed != null) {
             // Packing does not keep up, so the steps are needed for longer than they were locked.
             lock = policy.lock();
-            LongStream.range(packed.steps(), newest.steps())
-                    .limit(STEPS_MAX)
-                    .mapToObj(BucketObjects::stepName)
-                    .forEach(due::add);
-            LongStream.rangeClosed(packed.points(), newest.number())
-                    .limit(STEPS_MAX)
-                    .mapToObj(BucketObjects::pointName)
-                    .forEach(due::add);
-            stepsPause.start(lock.dividedBy(3));
+            due.addAll(unpacked(packed, newest));
+stepsPause.start(lock.dividedBy(3));
         }
         return packed != null;
     }
+
+/** The names of the first steps and points that are in no pack. */
+ static List<String> unpacked(Boundary packed, Point newest) { return Stream.concat(
+ LongStream.range(packed.steps(), newest.steps()).limit(STEPS_MAX).mapToObj(BucketObjects::stepName),
+ LongStream.rangeClosed(packed.points(), newest.number()).limit(STEPS_MAX).mapToObj(BucketObjects::pointName)).toList(); }
 }

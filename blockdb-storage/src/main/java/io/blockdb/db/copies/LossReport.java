@@ -113,13 +113,17 @@ final class LossReport implements Closeable {
         byte[] line = Arrays.copyOf(json, json.length + 1);
         line[json.length] = '\n';
         if (file == null) {
-            file = fileSystem.createPrivate(path);
+            size = fileSystem.exists(path) ? fileSystem.size(path) : -1;
+ file = size < 0 ? fileSystem.createPrivate(path) : fileSystem.openForWriting(path);
+ size = Math.max(0, size);
         }
         file.write(size, line, 0, line.length);
         size += line.length;
     }
 
-    long lostValues() {
+    long damagedObjects() { return objects; }
+
+ long lostValues() {
         return values;
     }
 

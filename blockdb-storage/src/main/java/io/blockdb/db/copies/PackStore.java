@@ -1,7 +1,9 @@
 package io.blockdb.db.copies;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.bucket.Bucket;
 import io.blockdb.db.copies.BucketFormat.End;
+import io.blockdb.db.copies.BucketFormat.Point;
 import io.blockdb.db.copies.BucketFormat.Step;
 import io.blockdb.db.copies.PackFormat.Boundary;
 import io.blockdb.db.copies.PackFormat.PackHeader;
@@ -45,7 +47,10 @@ final class PackStore {
     /** What is wrong, by the stem of the object. */
     private final Map<String, String> damaged = new ConcurrentSkipListMap<>();
 
-    private volatile @Nullable String gap;
+    /** The packs whose headers were in an archive class since the last listing. */
+ private final Set<PackRange> archived = new HashSet<>();
+
+ private volatile @Nullable String gap;
     private @Nullable PackCatalog catalog;
     private long listedAtRestart;
 
@@ -86,7 +91,8 @@ final class PackStore {
         stems.stream()
                 .filter(stem -> !sound.contains(fresh.name(stem)))
                 .forEach(stem -> damaged.put(stem, fresh.name(stem) + " is missing or hidden"));
-        damaged.keySet().retainAll(stems);
+        archived.clear();
+ damaged.keySet().retainAll(stems);
         bounds.keySet().retainAll(fresh.all());
         checked.keySet().retainAll(new HashSet<>(fresh.live()));
         gap = firstGap;
@@ -139,9 +145,19 @@ final class PackStore {
         if (all.isEmpty()) {
             return Boundary.first(ledgers.count());
         }
-        PackHeader last = bounds(all.iterator().next());
-        return last == null ? null : last.end();
-    }
+        PackRange range = all.iterator().next();
+ PackHeader last = boundsIfOnline(range);
+ if (archived.contains(range)) {
+ // The last point of the packs stays beside them, and is too small for an archive.
+ Point point = objects.newestPoint(each -> each.steps() <= range.to());
+ if (point != null && point.steps() == range.to()) { return Boundary.after(point); }
+ last = bounds(range); }
+ return last == null ? null : last.end(); }
+
+ private @Nullable PackHeader boundsIfOnline(PackRange range) throws IOException {
+ PackHeader header = archived.contains(range) ? null : BucketObjects.ifOnline(() -> bounds(range));
+ if (header == null && !isDamaged(range)) { archived.add(range); }
+ return header; }
 
     /**
      * The live packs that may have any of some numbers. A binary search reads few of them.
@@ -160,9 +176,12 @@ final class PackStore {
             return List.of();
         }
         int middle = packs.size() / 2;
-        PackHeader header = bounds(packs.get(middle));
+        PackHeader header = boundsIfOnline(packs.get(middle));
         long from = header == null ? low : measure.applyAsLong(header.start());
         long to = header == null ? high : measure.applyAsLong(header.end());
+ for (int i = middle + 1; header == null && to == high && i < packs.size(); i++) {
+ PackHeader later = packs.get(i).from() < packs.get(middle).to() ? null : boundsIfOnline(packs.get(i));
+ to = later == null ? high : measure.applyAsLong(later.start()); }
         List<PackRange> found = new ArrayList<>(search(packs.subList(0, middle), numbers, measure, low, to));
         if (numbers.next(from) < to) {
             found.add(packs.get(middle));
@@ -256,7 +275,7 @@ final class PackStore {
     }
 
     /** Also removes erased values, which a writer that was held up may have brought back. */
-    private boolean checkValues(PackRange range, PackValues stored) throws IOException {
+    boolean checkValues(PackRange range, PackValues stored) throws IOException {
         List<End> last = stored.header().end().ends();
         boolean erased = false;
         for (List<End> ends = stored.header().start().ends(); !End.isWithin(last, ends); ) {

@@ -8,17 +8,20 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 
-/** The directory that a restore creates, and the temporary one beside it in which it works. */
+/**
+ * The directory that a restore fills, and the temporary one inside it in which it works. The directory itself is never
+ * replaced, because it may be a link or a mount point, and has its owner's permissions. Nothing opens it as a database
+ * while it contains the temporary one.
+ */
 final class RestoreTarget {
-    private static final String ENDING = ".restoring";
-
-    private final FileSystem fileSystem;
+private final FileSystem fileSystem;
     private final Path target;
 
     RestoreTarget(FileSystem fileSystem, Path target) {
@@ -26,46 +29,60 @@ final class RestoreTarget {
         this.target = target.toAbsolutePath().normalize();
     }
 
-    /** Checks the target, and returns the temporary directory. */
+    /** Checks the target, and returns the temporary directory. Changes nothing but what an earlier run has left. */
     Path begin() throws IOException {
-        if (fileSystem.exists(target)
-                && (!fileSystem.isDirectory(target) || !fileSystem.list(target).isEmpty())) {
-            throw new BackupRefusedException(
-                    target + " exists and is not empty; restore the backup into a new directory");
+        if (!fileSystem.exists(target)) {
+            return temporary();
+        }
+        if (!fileSystem.isDirectory(target)) {
+            throw new BackupRefusedException(target + " is not a directory; restore the backup into a new one");
+        }
+        if (fileSystem.exists(proved())) {
+            // The earlier run may have had another request, so its files go back.
+            for (String name : others(DataDirectory.RESTORED)) {
+                deleteAll(proved().resolve(name));
+                fileSystem.move(target.resolve(name), proved().resolve(name));
+            }
+            rename(proved(), temporary());
+        }
+        List<String> others = others(DataDirectory.RESTORING);
+        if (!others.isEmpty()) {
+            throw new BackupRefusedException(target + " is not empty: it contains " + others.get(0) + ". Restore the backup into a new directory");
         }
         return temporary();
     }
 
+    /** The top of a new volume has {@code lost+found}. */
+    private List<String> others(String own) throws IOException {
+        return fileSystem.list(target).stream().filter(name -> !name.equals(own) && !name.equals("lost+found")).toList();
+    }
+
     Path temporary() {
-        return target.resolveSibling(target.getFileName() + ENDING);
+        return target.resolve(DataDirectory.RESTORING);
     }
 
-    /** Throws if the temporary directory contains anything but the files of an earlier run. */
-    void checkTemporary(Path temporary) throws IOException {
-        if (!fileSystem.exists(temporary) || fileSystem.exists(temporary.resolve(BackupFormat.PART_NAME))) {
-            return;
-        }
-        for (String name : fileSystem.list(temporary)) {
-            Path path = temporary.resolve(name);
-            boolean empty = name.equals("LOCK")
-                    || name.equals("OWNER")
-                    || name.equals(BackupFormat.TEMPORARY_NAME)
-                    || (fileSystem.isDirectory(path) && fileSystem.list(path).isEmpty());
-            if (!empty) {
-                throw new BackupRefusedException(temporary
-                        + ", the temporary directory of the restore, exists and contains " + name + "; move it away");
-            }
+    private Path proved() {
+        return target.resolve(DataDirectory.RESTORED);
+    }
+
+    /** Creates the temporary directory. This shows at the start whether the target can be written. */
+    void create() throws IOException {
+        try {
+            fileSystem.createDirectories(temporary());
+        } catch (FileSystemException e) {
+            throw new IOException("cannot write to " + target + ". This user needs the right to, and a symbolic link must"
+                    + " lead to a directory that exists (" + e.getClass().getSimpleName() + ": " + e.getMessage() + ")", e);
         }
     }
 
-    /** Marks the directory as temporary, and deletes files of an earlier run that this one cannot use. */
+/** Marks the directory as temporary, and deletes files of an earlier run that this one cannot use. */
     void prepare(Path temporary, BackupFormat.Content content) throws IOException {
         BackupFormat.write(fileSystem, temporary, BackupFormat.PART_NAME, content);
         Set<String> wanted = new HashSet<>();
         content.files().forEach(file -> wanted.add(file.name()));
         for (String directory : List.of("ledger", "index", "keys", "tree", "shards", "anchors")) {
-            deleteBelow(temporary.resolve(directory), directory, wanted);
-        }
+            deleteBelow(temporary.resolve(directory), directory, wanted); }
+ deleteAll(temporary.resolve(RestoreResult.LOST));
     }
 
     /** Marks the directory as temporary, and deletes all that an earlier run has restored. */
@@ -74,11 +91,7 @@ final class RestoreTarget {
         try (DataDirectory locked = DataDirectory.open(fileSystem, temporary(), false, true)) {
             LedgerId unknown = LedgerId.of(new byte[LedgerId.LENGTH]);
             prepare(locked.root(), new BackupFormat.Content(unknown, Ledger.GENESIS, 0, false, false, List.of()));
-            Path losses = locked.root().resolve(RestoreResult.LOST);
-            if (fileSystem.exists(losses)) {
-                fileSystem.delete(losses);
             }
-        }
     }
 
     /** Deletes the index that an earlier run has begun, because nothing has proved it. */
@@ -88,10 +101,7 @@ final class RestoreTarget {
 
     /** Deletes files of an earlier run that this one cannot use. */
     private void deleteBelow(Path directory, String name, Set<String> wanted) throws IOException {
-        if (!fileSystem.exists(directory)) {
-            return;
-        }
-        for (String file : fileSystem.list(directory)) {
+        if (!fileSystem.isDirectory(directory)) { return; } for (String file : fileSystem.list(directory)) {
             Path path = directory.resolve(file);
             if (fileSystem.isDirectory(path)) {
                 deleteBelow(path, name + "/" + file, Set.of());
@@ -102,14 +112,31 @@ final class RestoreTarget {
         }
     }
 
-    /** Gives the temporary directory the name of the target. */
-    void finish(Path temporary) throws IOException {
-        if (fileSystem.exists(target)) {
-            fileSystem.delete(target);
+
+    private void deleteAll(Path path) throws IOException {
+        if (fileSystem.exists(path)) {
+            deleteBelow(path, "", Set.of());
+            fileSystem.delete(path);
         }
-        fileSystem.rename(temporary, target);
-        fileSystem.syncDirectory(Objects.requireNonNull(target.getParent()));
-        fileSystem.delete(target.resolve(BackupFormat.PART_NAME));
+    }
+
+    /** Moves the files into the target. It becomes a database when the directory that they came from is deleted. */
+    void finish() throws IOException {
+        rename(temporary(), proved());
+        for (String name : fileSystem.list(proved())) {
+            fileSystem.move(proved().resolve(name), target.resolve(name));
+        }
+        fileSystem.syncDirectory(target);
+        for (Path mark : List.of(proved(), target.resolve(BackupFormat.PART_NAME))) {
+            fileSystem.delete(mark);
+            fileSystem.syncDirectory(target);
+        }
+    }
+
+    private void rename(Path from, Path to) throws IOException {
+        fileSystem.syncDirectory(from);
+        fileSystem.syncDirectory(target);
+        fileSystem.rename(from, to);
         fileSystem.syncDirectory(target);
     }
 }

@@ -57,6 +57,12 @@ public final class DataDirectory implements Closeable {
     /** The file in which a server remembers its continuous backup. */
     public static final String BACKUP_WRITER = "BACKUP_WRITER";
 
+    /** The directory in which a restore works. */
+    public static final String RESTORING = "RESTORING";
+
+    /** Its name while the restore moves the files out of it. */
+    public static final String RESTORED = "RESTORING.proved";
+
     private static final String LOCK = "LOCK";
     private static final String OWNER = "OWNER";
     private static final String LEDGER = "ledger";
@@ -190,7 +196,9 @@ public final class DataDirectory implements Closeable {
     private static boolean holdsDatabase(FileSystem fileSystem, Path root) throws IOException {
         List<String> names = new ArrayList<>(fileSystem.list(root));
         names.remove("lost+found"); // The top of a new volume has it.
-        if (names.contains(LEDGER) && fileSystem.isDirectory(root.resolve(LEDGER))) {
+        if (names.contains(RESTORING) || names.contains(RESTORED)) {
+ throw new NotADatabaseException(root + " holds a restore that is running, was interrupted or was refused. Run 'restore' again, or empty the directory"); }
+ if (names.contains(LEDGER) && fileSystem.isDirectory(root.resolve(LEDGER))) {
             for (String name : fileSystem.list(root.resolve(LEDGER))) {
                 if (SEGMENT.matcher(name).matches()) {
                     return true;

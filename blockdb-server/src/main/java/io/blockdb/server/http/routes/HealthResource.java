@@ -20,6 +20,7 @@ import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -97,6 +98,8 @@ record HealthResource(
                 json.writeStringField("state", backupState());
                 json.writeNumberField("lag_ms", backup.lag().toMillis());
  if (!backup.keyId().isEmpty()) { json.writeStringField("key_id", backup.keyId()); }
+ Instant locked = backup.lockedUntil();
+ if (locked != null) { json.writeNumberField("locked_until", locked.toEpochMilli() * 1000); }
                 json.writeEndObject();
             }
             AnchorResource.health(json, monitoring.anchors().status());

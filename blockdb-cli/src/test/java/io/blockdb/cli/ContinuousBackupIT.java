@@ -3,7 +3,6 @@ package io.blockdb.cli;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.bucket.Bucket;
@@ -234,56 +233,82 @@ final class ContinuousBackupIT {
     }
 
     /** First the leader has no key. Then the leader is killed, and its successor erases and packs. */
- @Test void anEncryptedBackupGoesOnWithTheNextLeader() throws Exception {
- String keyFile = temp.resolve("backup.key").toString();
- run(temp, "backup", "new-key", keyFile);
- variables.put("BLOCKDB_BACKUP_LOCK", "2m");
- Bucket bucket = Buckets.open(url, S3Server.VARIABLES);
- List<ClusterMember> members = ClusterMember.prepare(3, Files.createDirectory(temp.resolve("machines")));
- String[] secrets = {secret(), secret()};
- try {
- ClusterMember keyless = members.get(0);
- proxy.decide(request -> Fault.UNAVAILABLE);
- for (ClusterMember member : members) {
- member.variables().putAll(variables);
- member.variables().put("BLOCKDB_BACKUP_KEY_FILE", member == keyless ? "" : keyFile);
- member.start(members); }
- for (ClusterMember member : members) { member.awaitServing(); }
- for (ClusterMember leader; (leader = ClusterMember.leader(members)) != keyless; ) { leader.stop(); leader.start(members); leader.awaitServing(); }
-proxy.decide(request -> Fault.NONE);
- try (BlockDbClient client = keyless.client()) {
- await("it refuses to begin", () -> client.admin().health().toString().contains("has a backup key, and this one has none")); }
- assertEquals(List.of(), bucket.list("", "", 1));
- keyless.stop();
- keyless.variables().put("BLOCKDB_BACKUP_KEY_FILE", keyFile);
- keyless.start(members);
- keyless.awaitServing();
+    @Test
+    void anEncryptedBackupGoesOnWithTheNextLeader() throws Exception {
+        String keyFile = temp.resolve("backup.key").toString();
+        run(temp, "backup", "new-key", keyFile);
+        variables.put("BLOCKDB_BACKUP_LOCK", "2m");
+        Bucket bucket = Buckets.open(url, S3Server.VARIABLES);
+        List<ClusterMember> members = ClusterMember.prepare(3, Files.createDirectory(temp.resolve("machines")));
+        String[] secrets = {secret(), secret()};
+        try {
+            ClusterMember keyless = members.get(0);
+            proxy.decide(request -> Fault.UNAVAILABLE);
+            for (ClusterMember member : members) {
+                member.variables().putAll(variables);
+                member.variables().put("BLOCKDB_BACKUP_KEY_FILE", member == keyless ? "" : keyFile);
+                member.start(members);
+            }
+            for (ClusterMember member : members) {
+                member.awaitServing();
+            }
+            for (ClusterMember leader; (leader = ClusterMember.leader(members)) != keyless; ) {
+                leader.stop();
+                leader.start(members);
+                leader.awaitServing();
+            }
+            proxy.decide(request -> Fault.NONE);
+            try (BlockDbClient client = keyless.client()) {
+                await(
+                        "it refuses to begin",
+                        () -> client.admin().health().toString().contains("has a backup key, and this one has none"));
+            }
+            assertEquals(List.of(), bucket.list("", "", 1));
+            keyless.stop();
+            keyless.variables().put("BLOCKDB_BACKUP_KEY_FILE", keyFile);
+            keyless.start(members);
+            keyless.awaitServing();
 
- ClusterMember first = ClusterMember.leader(members);
- long sequence;
- try (BlockDbClient client = first.client()) {
- client.createTable(PEOPLE);
- sequence = client.put(Key.of(PEOPLE.name(), "ann"), secrets[0]).sequence();
- awaitCopied(client);
- assertTrue(run(temp, "--url", first.url(), "doctor").contains("lost without a copy")); }
- first.kill();
- List<ClusterMember> left = members.stream().filter(member -> member != first).toList();
- try (BlockDbClient client = left.get(0).client()) { client.put(Key.of(PEOPLE.name(), "bob"), secrets[1]); }
- try (BlockDbClient client = ClusterMember.leader(left).client()) {
- client.admin().erase(Key.of(PEOPLE.name(), "ann"), sequence, "asked", Duration.ZERO);
- await("the erasure ends", () -> client.admin().erasures(true).isEmpty());
- await("a pack is written", () -> !bucket.list("packs/", "", 1).isEmpty());
- awaitCopied(client);
- await("the locks are known", () -> backup(client).get("locked_until") instanceof Number until && until.longValue() > System.currentTimeMillis() * 1000); }
- } finally { members.forEach(ClusterMember::kill); }
- for (String text : List.of(secrets[0], secrets[1], "people")) { assertFalse(bucketHas(text), text); }
- assertTrue(run(temp, "backup", "verify", url, "--backup-key", keyFile, "--output", "json").contains("\"erased_kept\":0"));
- Path restored = temp.resolve("restored");
- run(restored, "restore", url, "--backup-key", keyFile);
- assertTrue(run(restored, "get", "bob", "--table", PEOPLE.name()).contains(secrets[1]));
- assertEquals(List.of(), Directories.filesWith(restored, secrets[0])); }
+            ClusterMember first = ClusterMember.leader(members);
+            long sequence;
+            try (BlockDbClient client = first.client()) {
+                client.createTable(PEOPLE);
+                sequence = client.put(Key.of(PEOPLE.name(), "ann"), secrets[0]).sequence();
+                awaitCopied(client);
+                assertTrue(run(temp, "--url", first.url(), "doctor").contains("lost without a copy"));
+            }
+            first.kill();
+            List<ClusterMember> left =
+                    members.stream().filter(member -> member != first).toList();
+            try (BlockDbClient client = left.get(0).client()) {
+                client.put(Key.of(PEOPLE.name(), "bob"), secrets[1]);
+            }
+            try (BlockDbClient client = ClusterMember.leader(left).client()) {
+                client.admin().erase(Key.of(PEOPLE.name(), "ann"), sequence, "asked", Duration.ZERO);
+                await("the erasure ends", () -> client.admin().erasures(true).isEmpty());
+                await("a pack is written", () -> !bucket.list("packs/", "", 1).isEmpty());
+                awaitCopied(client);
+                await(
+                        "the locks are known",
+                        () -> backup(client).get("locked_until") instanceof Number until
+                                && until.longValue() > System.currentTimeMillis() * 1000);
+            }
+        } finally {
+            members.forEach(ClusterMember::kill);
+        }
+        for (String text : List.of(secrets[0], secrets[1], "people")) {
+            assertFalse(bucketHas(text), text);
+        }
+        assertTrue(run(temp, "backup", "verify", url, "--backup-key", keyFile, "--output", "json")
+                .contains("\"erased_kept\":0"));
+        Path restored = temp.resolve("restored");
+        run(restored, "restore", url, "--backup-key", keyFile);
+        assertTrue(run(restored, "get", "bob", "--table", PEOPLE.name()).contains(secrets[1]));
+        assertEquals(List.of(), Directories.filesWith(restored, secrets[0]));
+    }
 
- @Test void allMachinesOfAShardedClusterAreDeletedUnderLoad() throws Exception {
+    @Test
+    void allMachinesOfAShardedClusterAreDeletedUnderLoad() throws Exception {
         Path machines = Files.createDirectory(temp.resolve("machines"));
         List<ClusterMember> members = ClusterMember.prepare(3, machines);
         variables.put("BLOCKDB_CLUSTER_SHARDS", Integer.toString(SHARDS));

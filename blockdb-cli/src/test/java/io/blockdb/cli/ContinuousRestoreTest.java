@@ -110,55 +110,73 @@ final class ContinuousRestoreTest {
         assertHas(run(1, "backup", "verify", url), "steps/0000000/000/000/000", "checksum mismatch");
     }
 
-    @Test @Tag("posix") void aRestoreFillsTheDirectoryThatItIsGiven() throws IOException {
- String copy = temp.resolve("copy").toString();
- assertEquals(0, new CliHarness(temp.resolve("data")).run("backup", copy).exit());
- for (String backup : List.of(url, copy)) {
- Path disk = temp.resolve("disk" + backup.length());
- Files.createSymbolicLink(cli.directory(), disk);
- assertHas(run(3, "restore", backup), "cannot write to", "symbolic link");
- Files.createDirectories(disk.resolve("lost+found"));
- Files.setPosixFilePermissions(disk, PosixFilePermissions.fromString("rwx------"));
- Object identity = Files.getAttribute(disk, "fileKey");
- run(0, "restore", backup);
- assertEquals(identity, Files.getAttribute(disk, "fileKey"));
- assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(disk)));
- assertEquals(disk, Files.readSymbolicLink(cli.directory()));
- assertHas(run(0, "get", "key"), "first");
- Files.delete(cli.directory()); } }
+    @Test
+    @Tag("posix")
+    void aRestoreFillsTheDirectoryThatItIsGiven() throws IOException {
+        String copy = temp.resolve("copy").toString();
+        assertEquals(0, new CliHarness(temp.resolve("data")).run("backup", copy).exit());
+        for (String backup : List.of(url, copy)) {
+            Path disk = temp.resolve("disk" + backup.length());
+            Files.createSymbolicLink(cli.directory(), disk);
+            assertHas(run(3, "restore", backup), "cannot write to", "symbolic link");
+            Files.createDirectories(disk.resolve("lost+found"));
+            Files.setPosixFilePermissions(disk, PosixFilePermissions.fromString("rwx------"));
+            Object identity = Files.getAttribute(disk, "fileKey");
+            run(0, "restore", backup);
+            assertEquals(identity, Files.getAttribute(disk, "fileKey"));
+            assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(disk)));
+            assertEquals(disk, Files.readSymbolicLink(cli.directory()));
+            assertHas(run(0, "get", "key"), "first");
+            Files.delete(cli.directory());
+        }
+    }
 
- @Test void aRefusalOfTheBucketIsExplained() throws IOException {
- String step = "our db+1/steps/0000000/000/000/000";
- s3.archive(step);
- assertHas(run(3, "restore", url, "--salvage"), step, "archive class", "lifecycle rule");
- s3.allowAll();
- s3.hide(name, step);
- s3.deny("GetObjectVersion", "");
- assertHas(run(3, "restore", url, "--salvage"), step, "delete marker", "s3:GetObjectVersion");
- s3.allowAll();
- run(0, "restore", url); }
+    @Test
+    void aRefusalOfTheBucketIsExplained() throws IOException {
+        String step = "our db+1/steps/0000000/000/000/000";
+        s3.archive(step);
+        assertHas(run(3, "restore", url, "--salvage"), step, "archive class", "lifecycle rule");
+        s3.allowAll();
+        s3.hide(name, step);
+        s3.deny("GetObjectVersion", "");
+        assertHas(run(3, "restore", url, "--salvage"), step, "delete marker", "s3:GetObjectVersion");
+        s3.allowAll();
+        run(0, "restore", url);
+    }
 
- @Test void anEncryptedBackupNeedsItsKey() throws IOException {
- String file = temp.resolve("backup.key").toString();
- String other = temp.resolve("other.key").toString();
- assertHas(run(2, "backup", "new-key", file, "--replace"), "does not exist");
- assertHas(run(0, "backup", "new-key", file), "another place", "the backup is lost");
- assertHas(run(2, "backup", "new-key", file), "--replace");
- assertHas(run(0, "backup", "new-key", other, "--output", "json"), "\"key_id\":");
- String encrypted = s3.url(name, "encrypted");
- BackupEncryption keys = BackupEncryption.read(Path.of(file));
- new ContinuousBackup(Buckets.open(encrypted, S3Server.VARIABLES), keys, BucketPolicy.of(Duration.ZERO), () -> "test", List.of(db.shardBackups()), () -> List.of(db.snapshot().height())).copy();
- run(0, "backup", "new-key", file, "--replace");
+    @Test
+    void anEncryptedBackupNeedsItsKey() throws IOException {
+        String file = temp.resolve("backup.key").toString();
+        String other = temp.resolve("other.key").toString();
+        assertHas(run(2, "backup", "new-key", file, "--replace"), "does not exist");
+        assertHas(run(0, "backup", "new-key", file), "another place", "the backup is lost");
+        assertHas(run(2, "backup", "new-key", file), "--replace");
+        assertHas(run(0, "backup", "new-key", other, "--output", "json"), "\"key_id\":");
+        String encrypted = s3.url(name, "encrypted");
+        BackupEncryption keys = BackupEncryption.read(Path.of(file));
+        new ContinuousBackup(
+                        Buckets.open(encrypted, S3Server.VARIABLES),
+                        keys,
+                        BucketPolicy.of(Duration.ZERO),
+                        () -> "test",
+                        List.of(db.shardBackups()),
+                        () -> List.of(db.snapshot().height()))
+                .copy();
+        run(0, "backup", "new-key", file, "--replace");
 
- assertHas(run(1, "backup", "verify", encrypted), "is encrypted", "--backup-key");
- assertHas(run(1, "restore", encrypted, "--backup-key", other), "needs the key " + keys.ids().get(0));
- assertHas(run(1, "restore", url, "--backup-key", file), "is not encrypted");
- assertFalse(Files.exists(cli.directory()));
- run(0, "backup", "verify", encrypted, "--backup-key", file);
- run(0, "restore", encrypted, "--backup-key", file);
- assertHas(run(0, "get", "key"), "first"); }
+        assertHas(run(1, "backup", "verify", encrypted), "is encrypted", "--backup-key");
+        assertHas(
+                run(1, "restore", encrypted, "--backup-key", other),
+                "needs the key " + keys.ids().get(0));
+        assertHas(run(1, "restore", url, "--backup-key", file), "is not encrypted");
+        assertFalse(Files.exists(cli.directory()));
+        run(0, "backup", "verify", encrypted, "--backup-key", file);
+        run(0, "restore", encrypted, "--backup-key", file);
+        assertHas(run(0, "get", "key"), "first");
+    }
 
- @Test void aSalvageListsWhatIsLost() throws IOException {
+    @Test
+    void aSalvageListsWhatIsLost() throws IOException {
         db.put(PEOPLE, "ann".getBytes(UTF_8), KEY);
         writer(url).copy();
         s3.lose(

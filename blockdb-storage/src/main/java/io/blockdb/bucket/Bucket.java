@@ -169,18 +169,31 @@ public interface Bucket {
     /** The bucket refused the request (HTTP status 4xx), or does not implement it. Asking again does not help. */
     final class RefusedException extends IOException {
         private final boolean denied;
- private final boolean archived;
+        private final boolean archived;
 
-        public RefusedException(String message, boolean denied) { this(message, denied, false); }
+        public RefusedException(String message, boolean denied) {
+            this(message, denied, false);
+        }
 
- private RefusedException(String message, boolean denied, boolean archived) { super(message); this.denied = denied; this.archived = archived; }
+        private RefusedException(String message, boolean denied, boolean archived) {
+            super(message);
+            this.denied = denied;
+            this.archived = archived;
+        }
 
- /** The refusal to read an object of an archive class. It adds the cure to the message. */
- public static RefusedException archived(String message) { return new RefusedException(message + ". The object is in an archive class, such as Glacier. Restore it from the archive,"
- + " and remove the lifecycle rule that has moved it there", false, true); }
+        /** The refusal to read an object of an archive class. It adds the cure to the message. */
+        public static RefusedException archived(String message) {
+            return new RefusedException(
+                    message + ". The object is in an archive class, such as Glacier. Restore it from the archive,"
+                            + " and remove the lifecycle rule that has moved it there",
+                    false,
+                    true);
+        }
 
- /** Whether the object must be restored from an archive before it can be read. */
- public boolean isArchived() { return archived; }
+        /** Whether the object must be restored from an archive before it can be read. */
+        public boolean isArchived() {
+            return archived;
+        }
 
         /** Whether the credentials are valid, but a missing right or a lock forbids the request. */
         public boolean isDenied() {

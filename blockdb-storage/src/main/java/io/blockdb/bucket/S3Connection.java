@@ -168,7 +168,11 @@ final class S3Connection {
             String message = what + " failed with status " + answer.statusCode() + detail(code(answer))
                     + detail(answer.awsErrorDetails().errorMessage());
             if (isTransient(answer)) {
-                return new Bucket.UnavailableException(message); } else if (code(answer).equals("InvalidObjectState")) { return Bucket.RefusedException.archived(message); } return answer.statusCode() / 100 == 4 || answer.statusCode() == 501
+                return new Bucket.UnavailableException(message);
+            } else if (code(answer).equals("InvalidObjectState")) {
+                return Bucket.RefusedException.archived(message);
+            }
+            return answer.statusCode() / 100 == 4 || answer.statusCode() == 501
                     ? new Bucket.RefusedException(message, code(answer).equals("AccessDenied"))
                     : new IOException(message);
         } else if (e instanceof ApiCallAttemptTimeoutException || e.getCause() instanceof HttpTimeoutException) {

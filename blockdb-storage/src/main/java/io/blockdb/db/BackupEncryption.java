@@ -71,7 +71,8 @@ public final class BackupEncryption {
             keys.put(idOf(key), key);
         }
         if (keys.isEmpty()) {
-            throw new IOException(file + " has no backup key. Use the file that 'blockdb-cli backup new-key' has written");
+            throw new IOException(
+                    file + " has no backup key. Use the file that 'blockdb-cli backup new-key' has written");
         }
         return new BackupEncryption(keys);
     }

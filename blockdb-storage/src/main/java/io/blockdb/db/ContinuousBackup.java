@@ -47,11 +47,19 @@ public final class ContinuousBackup {
 
     /** Likewise, for a writer that has a name of its own. */
     public ContinuousBackup(
-            Bucket bucket, BucketPolicy policy, BackupHost host, List<BackupShard> shards, BackupSource.Cuts cuts) { this(bucket, BackupEncryption.NONE, policy, host, shards, cuts); }
+            Bucket bucket, BucketPolicy policy, BackupHost host, List<BackupShard> shards, BackupSource.Cuts cuts) {
+        this(bucket, BackupEncryption.NONE, policy, host, shards, cuts);
+    }
 
- /** Likewise, for a backup that may be encrypted. */
- public ContinuousBackup(Bucket bucket, BackupEncryption keys, BucketPolicy policy, BackupHost host, List<BackupShard> shards, BackupSource.Cuts cuts) {
- this.objects = BucketObjects.forWriting(bucket, keys);
+    /** Likewise, for a backup that may be encrypted. */
+    public ContinuousBackup(
+            Bucket bucket,
+            BackupEncryption keys,
+            BucketPolicy policy,
+            BackupHost host,
+            List<BackupShard> shards,
+            BackupSource.Cuts cuts) {
+        this.objects = BucketObjects.forWriting(bucket, keys);
         SourceLedgers ledgers = new SourceLedgers(shards, cuts, bucket.url());
         this.writer = new BucketWriter(objects, ledgers, policy, host);
         this.maintenance = new BucketMaintenance(objects, ledgers, writer, policy, host);
@@ -73,9 +81,11 @@ public final class ContinuousBackup {
     }
 
     /** Throws if this writer could not read the newest objects, because its key is missing or wrong. Writes nothing. */
- public void requireKey() throws IOException { writer.requireKey(); }
+    public void requireKey() throws IOException {
+        writer.requireKey();
+    }
 
- /** Lets another writer begin at once. */
+    /** Lets another writer begin at once. */
     public void release() throws IOException {
         writer.release();
     }
@@ -142,11 +152,18 @@ public final class ContinuousBackup {
     public static BucketReport verify(
             Bucket bucket, List<CheckpointVerifier> trusted, CopyProgress progress, Consumer<String> notes)
             throws IOException {
-        return verify(bucket, BackupEncryption.NONE, trusted, progress, notes); }
+        return verify(bucket, BackupEncryption.NONE, trusted, progress, notes);
+    }
 
- /** Likewise, for a backup that may be encrypted. */
- public static BucketReport verify(Bucket bucket, BackupEncryption keys, List<CheckpointVerifier> trusted, CopyProgress progress, Consumer<String> notes) throws IOException {
- return new BucketAudit(BucketObjects.forReading(bucket, keys, notes), trusted, false, progress).verify();
+    /** Likewise, for a backup that may be encrypted. */
+    public static BucketReport verify(
+            Bucket bucket,
+            BackupEncryption keys,
+            List<CheckpointVerifier> trusted,
+            CopyProgress progress,
+            Consumer<String> notes)
+            throws IOException {
+        return new BucketAudit(BucketObjects.forReading(bucket, keys, notes), trusted, false, progress).verify();
     }
 
     /**
@@ -179,11 +196,21 @@ public final class ContinuousBackup {
             CopyProgress progress,
             Consumer<String> notes)
             throws IOException {
-        return restore(bucket, BackupEncryption.NONE, directory, options, request, progress, notes); }
+        return restore(bucket, BackupEncryption.NONE, directory, options, request, progress, notes);
+    }
 
- /** Likewise, for a backup that may be encrypted. */
- public static RestoreResult restore(Bucket bucket, BackupEncryption keys, Path directory, Options options, RestoreRequest request, CopyProgress progress, Consumer<String> notes) throws IOException {
- return new BucketRestore(BucketObjects.forReading(bucket, keys, notes),
+    /** Likewise, for a backup that may be encrypted. */
+    public static RestoreResult restore(
+            Bucket bucket,
+            BackupEncryption keys,
+            Path directory,
+            Options options,
+            RestoreRequest request,
+            CopyProgress progress,
+            Consumer<String> notes)
+            throws IOException {
+        return new BucketRestore(
+                        BucketObjects.forReading(bucket, keys, notes),
                         request,
                         directory,
                         options,

@@ -122,7 +122,9 @@ public final class LedgerCopy {
         try (SegmentPool pool =
                 new SegmentPool(fileSystem, source, 2, through.place().segment())) {
             checkSame(pool, from);
-            if (files.isEmpty() && !from.isGenesis()) { checkEarlier(pool, from, checkSource(pool, through)); }
+            if (files.isEmpty() && !from.isGenesis()) {
+                checkEarlier(pool, from, checkSource(pool, through));
+            }
             LedgerPoint point = from;
             long last = through.place().segment();
             for (long number = from.place().segment(); number < last; number++) {
@@ -162,8 +164,9 @@ public final class LedgerCopy {
     }
 
     private CorruptionException sourceDamaged(CorruptionException damage) {
-        return damage.toldAs(damage.reason() + ". The database is damaged, so the earlier copy was kept. Do not delete it: run"
-                + " 'verify --repair --from-backup' with it");
+        return damage.toldAs(
+                damage.reason() + ". The database is damaged, so the earlier copy was kept. Do not delete it: run"
+                        + " 'verify --repair --from-backup' with it");
     }
 
     private static @Nullable LedgerPoint endIn(long segment, LedgerPoint end) {
@@ -199,7 +202,9 @@ public final class LedgerCopy {
     }
 
     /** Writes a new file, because the old one may be a link to a file of the source. Returns where its blocks end. */
-    private LedgerPoint mend(SegmentPool pool, LedgerPoint start, LedgerPoint last, MissingValueCheck inSource, MissingValueCheck all) throws IOException {
+    private LedgerPoint mend(
+            SegmentPool pool, LedgerPoint start, LedgerPoint last, MissingValueCheck inSource, MissingValueCheck all)
+            throws IOException {
         long number = start.place().segment();
         LedgerPoint end = endIn(number, last);
         Path file = target.resolve(SegmentFormat.fileName(number));
@@ -211,7 +216,8 @@ public final class LedgerCopy {
             LedgerPoint reached = check(temporary, number, start, end, seen);
             if (!inSource.explains(seen)) {
                 fileSystem.delete(temporary);
-                throw sourceDamaged(new CorruptionException(segment.name(), 0, 0, "a value is missing, but no entry erases it"));
+                throw sourceDamaged(
+                        new CorruptionException(segment.name(), 0, 0, "a value is missing, but no entry erases it"));
             }
             fileSystem.rename(temporary, file);
             LOG.warn("{} was missing or damaged, and was copied again", file);
@@ -230,9 +236,11 @@ public final class LedgerCopy {
         return temporary;
     }
 
-private void done(long number, long size, CopyMode how) {
+    private void done(long number, long size, CopyMode how) {
         File before = files.get(number);
- files.put(number, new File(Segment.displayName(number), size, how == CopyMode.KEPT && before != null ? before.how : how));
+        files.put(
+                number,
+                new File(Segment.displayName(number), size, how == CopyMode.KEPT && before != null ? before.how : how));
     }
 
     /**
@@ -303,16 +311,29 @@ private void done(long number, long size, CopyMode how) {
         return end == null ? Long.MAX_VALUE : end.place().offset();
     }
 
-    private LedgerPoint check(Path file, long number, LedgerPoint start, @Nullable LedgerPoint end, MissingValueCheck seen) throws IOException {
- try (Segment segment = Segment.openFile(fileSystem, file, number)) { return check(segment, start, end, seen); } }
+    private LedgerPoint check(
+            Path file, long number, LedgerPoint start, @Nullable LedgerPoint end, MissingValueCheck seen)
+            throws IOException {
+        try (Segment segment = Segment.openFile(fileSystem, file, number)) {
+            return check(segment, start, end, seen);
+        }
+    }
 
- private LedgerPoint check(Segment segment, LedgerPoint start, @Nullable LedgerPoint end, MissingValueCheck seen) throws IOException {
- SegmentScanner walk = new SegmentScanner(segment, ledgerId, start, endOffset(end), seen).toEnd();
- if (end == null ? !walk.sealed() : !walk.point().equals(end)) {
- throw new CorruptionException(segment.name(), walk.point().place().offset(), 0, "it ends after block " + (walk.point().blocks() - 1) + (end == null ? ", without a seal" : ", expected " + end)); }
- return walk.point(); }
+    private LedgerPoint check(Segment segment, LedgerPoint start, @Nullable LedgerPoint end, MissingValueCheck seen)
+            throws IOException {
+        SegmentScanner walk = new SegmentScanner(segment, ledgerId, start, endOffset(end), seen).toEnd();
+        if (end == null ? !walk.sealed() : !walk.point().equals(end)) {
+            throw new CorruptionException(
+                    segment.name(),
+                    walk.point().place().offset(),
+                    0,
+                    "it ends after block " + (walk.point().blocks() - 1)
+                            + (end == null ? ", without a seal" : ", expected " + end));
+        }
+        return walk.point();
+    }
 
-/** Whether a sealed segment has a value with a salt, which can be erased. */
+    /** Whether a sealed segment has a value with a salt, which can be erased. */
     private static boolean holdsSaltedValues(Segment segment) throws IOException {
         SegmentReader reader = new SegmentReader(segment, SegmentReader.WINDOW);
         long offset = SegmentFormat.HEADER_LENGTH;

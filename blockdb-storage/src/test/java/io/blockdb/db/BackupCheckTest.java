@@ -4,9 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -48,23 +46,30 @@ class BackupCheckTest {
 
     private static void assertFiles(BackupScene scene, Restored restored, BucketReport promised) throws IOException {
         for (String name : scene.dataDirectory.names("")) {
-            if (name.equals("MEMBERS") || promised.ledgers().stream().anyMatch(ledger -> name.contains(ledger.ledgerId().toString())
-                    && Long.parseLong(name.substring(name.length() - 16)) <= ledger.blocks())) {
-                assertArrayEquals(scene.dataDirectory.content(name), restored.files().content(BackupScene.RESTORED.resolve(name)), name);
+            if (name.equals("MEMBERS")
+                    || promised.ledgers().stream()
+                            .anyMatch(ledger -> name.contains(ledger.ledgerId().toString())
+                                    && Long.parseLong(name.substring(name.length() - 16)) <= ledger.blocks())) {
+                assertArrayEquals(
+                        scene.dataDirectory.content(name),
+                        restored.files().content(BackupScene.RESTORED.resolve(name)),
+                        name);
             }
         }
     }
 
     @ParameterizedTest
     @CsvSource({"1,false", "2,false", "1,true", "2,true"})
-    void aCheckPassesOnlyIfARestoreIsCompleteAndFailsAtEachDamagedObject(int shards, boolean encrypted) throws IOException {
+    void aCheckPassesOnlyIfARestoreIsCompleteAndFailsAtEachDamagedObject(int shards, boolean encrypted)
+            throws IOException {
         try (BackupScene scene = withFiles(shards, encrypted)) {
             Set<String> needed = scene.objectsOfARestore();
             List<String> names = scene.bucket.names("");
             for (long place : Sample.places(0, 2L * names.size() - 1, 3)) {
                 String name = names.get((int) place / 2);
                 boolean lose = place % 2 == 0;
-                assertDoesNotThrow(() -> harm(scene, name, lose, needed.contains(name)), (lose ? "lost " : "damaged ") + name);
+                assertDoesNotThrow(
+                        () -> harm(scene, name, lose, needed.contains(name)), (lose ? "lost " : "damaged ") + name);
             }
         }
     }
@@ -91,7 +96,9 @@ class BackupCheckTest {
         assertTrue(lose || (!needed && name.matches("(steps|points|anchors|packs/interim)/.*")));
         Restored restored = scene.restore(bucket, Mode.STRICT);
         assertEquals(promised.time(), restored.result().report().time());
-        assertEquals(BackupScene.blocks(promised), BackupScene.blocks(restored.result().report()));
+        assertEquals(
+                BackupScene.blocks(promised),
+                BackupScene.blocks(restored.result().report()));
         assertEquals(List.of(), restored.lost());
         assertFiles(scene, restored, promised);
         if (!name.equals(scene.bucket.names("points/").get(0))) {
@@ -106,7 +113,9 @@ class BackupCheckTest {
             scene.assertWhole(scene.bucket);
             String stamp = Collections.max(scene.bucket.names("anchors/"));
             scene.bucket.change(stamp, new byte[scene.bucket.content(stamp).length]);
-            assertTrue(assertThrows(BackupRefusedException.class, () -> scene.verify(scene.bucket)).getMessage().contains(stamp));
+            assertTrue(assertThrows(BackupRefusedException.class, () -> scene.verify(scene.bucket))
+                    .getMessage()
+                    .contains(stamp));
         }
     }
 
@@ -120,7 +129,9 @@ class BackupCheckTest {
             scene.settle(scene.writer(scene.bucket));
             scene.stamp(0);
             scene.settle(scene.writer(scene.bucket));
-            assertTrue(assertThrows(BackupRefusedException.class, () -> scene.verify(scene.bucket)).getMessage().contains("to accept the loss"));
+            assertTrue(assertThrows(BackupRefusedException.class, () -> scene.verify(scene.bucket))
+                    .getMessage()
+                    .contains("to accept the loss"));
             scene.bucket.names("values/inventory/").forEach(scene.bucket::lose);
             scene.settle(scene.writer(scene.bucket));
             scene.assertWhole(scene.bucket);
@@ -134,7 +145,9 @@ class BackupCheckTest {
             byte[] intact = scene.dataDirectory.content(stamp);
             scene.dataDirectory.damage(stamp, scene.random);
             scene.settle(scene.writer(scene.bucket));
-            assertArrayEquals(intact, scene.restore(scene.bucket, Mode.STRICT).files().content(BackupScene.RESTORED.resolve(stamp)));
+            assertArrayEquals(
+                    intact,
+                    scene.restore(scene.bucket, Mode.STRICT).files().content(BackupScene.RESTORED.resolve(stamp)));
         }
     }
 
@@ -150,7 +163,11 @@ class BackupCheckTest {
                 scene.pass(pause);
                 // A new writer must learn the age from the bucket.
                 scene.settle(scene.writer(scene.bucket));
-                assertEquals(1, scene.bucket.names(pause.toDays() == 0 ? "packs/interim/" : "packs/final/").size());
+                assertEquals(
+                        1,
+                        scene.bucket
+                                .names(pause.toDays() == 0 ? "packs/interim/" : "packs/final/")
+                                .size());
             }
             ContinuousBackup writer = scene.writer(scene.bucket);
             for (int month = 0; month < 5; month++) {
@@ -159,7 +176,10 @@ class BackupCheckTest {
             }
             assertEquals(List.of(), scene.bucket.names("steps/"));
             scene.bucket.loseUnlocked(scene.clock.instant());
-            assertEquals(scene.blocks(), BackupScene.blocks(scene.restore(scene.bucket, Mode.SALVAGE).result().report()));
+            assertEquals(
+                    scene.blocks(),
+                    BackupScene.blocks(
+                            scene.restore(scene.bucket, Mode.SALVAGE).result().report()));
         }
     }
 
@@ -209,7 +229,9 @@ class BackupCheckTest {
     @CsvSource({"1,packs/final/0000000000000000", "2,packs/"})
     void archivedPacksHoldUpOnlyTheirOwnErasures(int shards, String archived) throws IOException {
         try (BackupScene scene = new BackupScene(shards).withAllKindsOfObjects()) {
-            List<String> frozen = scene.bucket.names("").stream().filter(name -> name.contains(archived)).toList();
+            List<String> frozen = scene.bucket.names("").stream()
+                    .filter(name -> name.contains(archived))
+                    .toList();
             scene.bucket.hook((verb, name) -> {
                 if (verb.equals("get") && frozen.contains(name)) {
                     throw Bucket.RefusedException.archived(name);

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Objects of a continuous backup are lost. A writer repairs them, or a salvage names exactly the loss. */
 class BackupDamageTest {
@@ -65,7 +64,9 @@ class BackupDamageTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1,false", "2,false", "1,true", "2,true"}) void aWriterRepairsEachObject(int shards, boolean encrypted) throws IOException { try (BackupScene scene = new BackupScene(shards, encrypted).withAllKindsOfObjects()) {
+    @CsvSource({"1,false", "2,false", "1,true", "2,true"})
+    void aWriterRepairsEachObject(int shards, boolean encrypted) throws IOException {
+        try (BackupScene scene = new BackupScene(shards, encrypted).withAllKindsOfObjects()) {
             forEachObjectAndHarm(scene, (name, harm) -> {
                 MemoryBucket bucket = scene.bucket.copy();
                 harm.apply(bucket, name, scene.random);
@@ -78,7 +79,9 @@ class BackupDamageTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1,false", "2,false", "1,true", "2,true"}) void aSalvageNamesExactlyWhatEachObjectHad(int shards, boolean encrypted) throws IOException { try (BackupScene scene = new BackupScene(shards, encrypted).withAllKindsOfObjects()) {
+    @CsvSource({"1,false", "2,false", "1,true", "2,true"})
+    void aSalvageNamesExactlyWhatEachObjectHad(int shards, boolean encrypted) throws IOException {
+        try (BackupScene scene = new BackupScene(shards, encrypted).withAllKindsOfObjects()) {
             forEachObjectAndHarm(scene, (name, harm) -> {
                 MemoryBucket bucket = scene.bucket.copy();
                 harm.apply(bucket, name, scene.random);
@@ -172,7 +175,9 @@ class BackupDamageTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1,false", "2,false", "2,true"}) @Tag("full") void aWriterRepairsManyObjectsAtOnceAndStillErases(int shards, boolean encrypted) throws IOException {
+    @CsvSource({"1,false", "2,false", "2,true"})
+    @Tag("full")
+    void aWriterRepairsManyObjectsAtOnceAndStillErases(int shards, boolean encrypted) throws IOException {
         try (BackupScene scene = new BackupScene(shards, Duration.ofDays(20), 12_000, encrypted)) {
             ContinuousBackup writer = scene.backup;
             scene.work(8, Duration.ofMinutes(11));

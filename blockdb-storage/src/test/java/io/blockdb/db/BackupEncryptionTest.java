@@ -41,7 +41,9 @@ class BackupEncryptionTest {
     }
 
     private static List<String> withoutMark(MemoryBucket bucket) {
-        return bucket.names("").stream().filter(name -> !name.equals("CONTINUOUS")).toList();
+        return bucket.names("").stream()
+                .filter(name -> !name.equals("CONTINUOUS"))
+                .toList();
     }
 
     @ParameterizedTest
@@ -49,8 +51,9 @@ class BackupEncryptionTest {
     void onlyTheKeyShowsWhatTheObjectsHave(int shards) throws Exception {
         try (BackupScene scene = new BackupScene(shards, true).withAllKindsOfObjects()) {
             scene.stamp(0);
- scene.backup.copyStamps(scene.dataDirectory);
- List<byte[]> secrets = new ArrayList<>(List.of("authority".getBytes(UTF_8), "people".getBytes(UTF_8), "key-".getBytes(UTF_8)));
+            scene.backup.copyStamps(scene.dataDirectory);
+            List<byte[]> secrets = new ArrayList<>(
+                    List.of("authority".getBytes(UTF_8), "people".getBytes(UTF_8), "key-".getBytes(UTF_8)));
             secrets.addAll(List.of("paid".getBytes(UTF_8), "original".getBytes(UTF_8)));
             scene.kept.forEach(secret -> secrets.add(secret.bytes()));
             for (byte[] secret : secrets) {
@@ -91,11 +94,16 @@ class BackupEncryptionTest {
             // Each kind of object is once the first that shows it.
             for (String lost : List.of("nothing", "CONTINUOUS", "values/writer/", "points/", "values/", "packs/")) {
                 scene.bucket.names(lost).forEach(scene.bucket::lose);
-                scene.bucket.hook((verb, name) -> assertTrue(verb.equals("get") || verb.equals("list"), verb + " " + name));
+                scene.bucket.hook(
+                        (verb, name) -> assertTrue(verb.equals("get") || verb.equals("list"), verb + " " + name));
                 for (KeyFile keys : encrypted ? List.of(KeyFile.NONE, other) : List.of(other)) {
                     scene.keyFile = keys;
-                    String reason = !encrypted ? "is not encrypted" : keys.equals(other) ? "the key file has only" : "no backup key is given";
-                    List<Executable> attempts = new ArrayList<>(List.of(() -> scene.restore(scene.bucket, Mode.SALVAGE), () -> scene.settle(scene.writer(scene.bucket))));
+                    String reason = !encrypted
+                            ? "is not encrypted"
+                            : keys.equals(other) ? "the key file has only" : "no backup key is given";
+                    List<Executable> attempts = new ArrayList<>(List.of(
+                            () -> scene.restore(scene.bucket, Mode.SALVAGE),
+                            () -> scene.settle(scene.writer(scene.bucket))));
                     if (!scene.bucket.names("packs/").isEmpty()) {
                         attempts.add(() -> scene.verify(scene.bucket));
                         attempts.add(() -> scene.restore(scene.bucket, Mode.STRICT));
@@ -170,14 +178,17 @@ class BackupEncryptionTest {
                 byte[] object = scene.bucket.content(name);
                 byte[] neighbour = needed.stream()
                         .filter(other -> !other.equals(name) && other.contains("packs/") == name.contains("packs/"))
-                        .min(Comparator.comparing(other -> -Arrays.mismatch(other.getBytes(UTF_8), name.getBytes(UTF_8))))
+                        .min(Comparator.comparing(
+                                other -> -Arrays.mismatch(other.getBytes(UTF_8), name.getBytes(UTF_8))))
                         .map(scene.bucket::content)
                         .orElseThrow();
                 byte[] longer = Arrays.copyOf(object, object.length + 1);
-                for (byte[] wrong : List.of(forged(name, object.clone()), neighbour, scene.keyFile.decrypt(name, object), longer)) {
+                for (byte[] wrong :
+                        List.of(forged(name, object.clone()), neighbour, scene.keyFile.decrypt(name, object), longer)) {
                     MemoryBucket bucket = scene.bucket.copy();
                     bucket.change(name, wrong);
-                    String message = assertThrows(BackupRefusedException.class, () -> scene.verify(bucket), name).getMessage();
+                    String message = assertThrows(BackupRefusedException.class, () -> scene.verify(bucket), name)
+                            .getMessage();
                     assertTrue(message.contains(name), message);
                     if (scene.random.nextInt(4) == 0) {
                         scene.settle(scene.writer(bucket));
@@ -219,7 +230,8 @@ class BackupEncryptionTest {
         String mistyped = text.substring(0, 30) + (text.charAt(30) == '0' ? '1' : '0') + text.substring(31);
         for (String wrong : List.of("", mistyped, text.substring(0, 70), text.substring(17))) {
             Files.writeString(file, wrong);
-            String message = assertThrows(IOException.class, () -> BackupEncryption.generate(file, true)).getMessage();
+            String message = assertThrows(IOException.class, () -> BackupEncryption.generate(file, true))
+                    .getMessage();
             assertFalse(message.contains(text.substring(35, 60)), message);
             assertArrayEquals(wrong.getBytes(UTF_8), Files.readAllBytes(file));
         }

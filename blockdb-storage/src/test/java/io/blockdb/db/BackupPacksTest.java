@@ -310,7 +310,11 @@ class BackupPacksTest {
             assertNull(writer.maintenance().packsBlocked());
             assertTrue(scene.bucket.names("packs/final/").size() > 1);
             assertEquals(List.of(2L, 1L), versionAndDaysOfNewestPoint(scene));
- scene.pass(Duration.ofHours(1)); scene.settle(writer); scene.pass(Duration.ofDays(2)); scene.settle(writer); assertEquals(8, scene.bucket.names("steps/").size(), "only the steps with the full lock stay");
+            scene.pass(Duration.ofHours(1));
+            scene.settle(writer);
+            scene.pass(Duration.ofDays(2));
+            scene.settle(writer);
+            assertEquals(8, scene.bucket.names("steps/").size(), "only the steps with the full lock stay");
             scene.assertWhole(scene.bucket);
         }
     }

@@ -59,7 +59,7 @@ final class BackupScene implements AutoCloseable {
     private final List<BlockDb> opened = new ArrayList<>();
     private final BucketPolicy policy;
     KeyFile keyFile = KeyFile.NONE;
- private ShardLayout layout;
+    private ShardLayout layout;
     private int keys;
 
     /** An erasable value. Its bytes are random, so that no compression hides them. */
@@ -80,12 +80,16 @@ final class BackupScene implements AutoCloseable {
         this(count, LOCK, 1 << 20);
     }
 
-    BackupScene(int count, boolean encrypted) throws IOException { this(count, LOCK, 1 << 20, encrypted); }
+    BackupScene(int count, boolean encrypted) throws IOException {
+        this(count, LOCK, 1 << 20, encrypted);
+    }
 
- BackupScene(int count, Duration lock, int packBytes) throws IOException { this(count, lock, packBytes, false); }
+    BackupScene(int count, Duration lock, int packBytes) throws IOException {
+        this(count, lock, packBytes, false);
+    }
 
- BackupScene(int count, Duration lock, int packBytes, boolean encrypted) throws IOException {
- keyFile = encrypted ? keyFile.withNewKey(random) : keyFile;
+    BackupScene(int count, Duration lock, int packBytes, boolean encrypted) throws IOException {
+        keyFile = encrypted ? keyFile.withNewKey(random) : keyFile;
         policy = new BucketPolicy(lock, clock, 2, packBytes, 2);
         List<VerifierKey> first = new ArrayList<>();
         for (int shard = 0; shard < count; shard++) {
@@ -121,7 +125,11 @@ final class BackupScene implements AutoCloseable {
         return writer(to, () -> "original");
     }
 
-    ContinuousBackup writer(Bucket to, BackupHost host) throws IOException { return new ContinuousBackup( to, keyFile.read(), policy,
+    ContinuousBackup writer(Bucket to, BackupHost host) throws IOException {
+        return new ContinuousBackup(
+                to,
+                keyFile.read(),
+                policy,
                 host,
                 sources,
                 () -> shards.stream().map(db -> db.snapshot().height()).toList());
@@ -201,23 +209,37 @@ final class BackupScene implements AutoCloseable {
     }
 
     /** Whether a restore has made a database. Demands that one that has not is refused, or has left nothing. */
- static boolean isRestored(MemoryFileSystem files, Path directory) throws IOException {
- if (!files.exists(directory) || files.list(directory).isEmpty()) { return false; }
- try { BlockDb.open(directory, Workload.options(files.processCrashClone(), 0).withReadOnly(true)).close(); return true; }
- catch (NotADatabaseException unfinished) {
- assertThrows(NotADatabaseException.class, () -> BlockDb.open(directory, Workload.options(files, 0)));
- return false; } }
+    static boolean isRestored(MemoryFileSystem files, Path directory) throws IOException {
+        if (!files.exists(directory) || files.list(directory).isEmpty()) {
+            return false;
+        }
+        try {
+            BlockDb.open(
+                            directory,
+                            Workload.options(files.processCrashClone(), 0).withReadOnly(true))
+                    .close();
+            return true;
+        } catch (NotADatabaseException unfinished) {
+            assertThrows(NotADatabaseException.class, () -> BlockDb.open(directory, Workload.options(files, 0)));
+            return false;
+        }
+    }
 
- /** Gives the data directory a time stamp of the newest block of a shard, and returns its name. */
- String stamp(int shard) throws IOException {
- Checkpoint checkpoint = shards.get(shard).checkpoint();
- String name = "anchors/%s/stamps/%016d".formatted(checkpoint.origin().ledgerId(), checkpoint.treeSize());
- dataDirectory.put(name, stampOf(checkpoint));
- return name; }
+    /** Gives the data directory a time stamp of the newest block of a shard, and returns its name. */
+    String stamp(int shard) throws IOException {
+        Checkpoint checkpoint = shards.get(shard).checkpoint();
+        String name = "anchors/%s/stamps/%016d".formatted(checkpoint.origin().ledgerId(), checkpoint.treeSize());
+        dataDirectory.put(name, stampOf(checkpoint));
+        return name;
+    }
 
- static byte[] stampOf(Checkpoint checkpoint) { return ("blockdb anchored 1\nstamp authority 0123456789abcdef 1 " + "AAAA".repeat(50) + "\n\n" + checkpoint.note()).getBytes(UTF_8); }
+    static byte[] stampOf(Checkpoint checkpoint) {
+        return ("blockdb anchored 1\nstamp authority 0123456789abcdef 1 " + "AAAA".repeat(50) + "\n\n"
+                        + checkpoint.note())
+                .getBytes(UTF_8);
+    }
 
- List<CheckpointVerifier> trusted() throws IOException {
+    List<CheckpointVerifier> trusted() throws IOException {
         List<CheckpointVerifier> trusted = new ArrayList<>();
         for (BlockDb db : shards) {
             trusted.add(new CheckpointVerifier(
@@ -236,25 +258,35 @@ final class BackupScene implements AutoCloseable {
 
     /** Demands that a bucket has all blocks, signed, and no version with an erased value. */
     void assertWhole(MemoryBucket in) throws IOException {
-        assertEquals(blocks(), blocks(verify(in))); erased.forEach(secret -> assertEquals(List.of(), in.having(secret.bytes, keyFile))); }
+        assertEquals(blocks(), blocks(verify(in)));
+        erased.forEach(secret -> assertEquals(List.of(), in.having(secret.bytes, keyFile)));
+    }
 
- BucketReport verify(Bucket in) throws IOException { return ContinuousBackup.verify(in, keyFile.read(), trusted(), QUIET, note -> {}); }
+    BucketReport verify(Bucket in) throws IOException {
+        return ContinuousBackup.verify(in, keyFile.read(), trusted(), QUIET, note -> {});
+    }
 
     /** The names of the objects that a restore reads. */
- Set<String> objectsOfARestore() throws IOException {
- Set<String> read = new ConcurrentSkipListSet<>();
- MemoryBucket watched = bucket.copy();
- watched.hook((verb, name) -> { if (verb.equals("get")) { read.add(name); } });
- restore(watched, RestoreRequest.Mode.STRICT);
- read.retainAll(bucket.names(""));
- return read; }
+    Set<String> objectsOfARestore() throws IOException {
+        Set<String> read = new ConcurrentSkipListSet<>();
+        MemoryBucket watched = bucket.copy();
+        watched.hook((verb, name) -> {
+            if (verb.equals("get")) {
+                read.add(name);
+            }
+        });
+        restore(watched, RestoreRequest.Mode.STRICT);
+        read.retainAll(bucket.names(""));
+        return read;
+    }
 
- Restored restore(Bucket from, RestoreRequest.Mode mode) throws IOException {
+    Restored restore(Bucket from, RestoreRequest.Mode mode) throws IOException {
         return restore(from, new MemoryFileSystem(), new RestoreRequest(trusted(), null, null, mode));
     }
 
     Restored restore(Bucket from, MemoryFileSystem files, RestoreRequest request) throws IOException {
-        RestoreResult result = ContinuousBackup.restore(from, keyFile.read(), RESTORED, options(files), request, QUIET, note -> {});
+        RestoreResult result =
+                ContinuousBackup.restore(from, keyFile.read(), RESTORED, options(files), request, QUIET, note -> {});
         List<Map<String, String>> lost = new ArrayList<>();
         Path list = RESTORED.resolve(RestoreResult.LOST);
         for (String line : files.exists(list)

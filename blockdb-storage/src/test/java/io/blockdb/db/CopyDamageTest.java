@@ -84,7 +84,8 @@ class CopyDamageTest {
                 }
             }
             Checkpoint checkpoint = db.checkpoint();
-            String name = "anchors/%s/stamps/%016d".formatted(checkpoint.origin().ledgerId(), checkpoint.treeSize());
+            String name =
+                    "anchors/%s/stamps/%016d".formatted(checkpoint.origin().ledgerId(), checkpoint.treeSize());
             stamps.put(name, BackupScene.stampOf(checkpoint));
             Buckets.directory(options(disk).environment(), Workload.ROOT).put(name, stamps.get(name));
         }
@@ -101,8 +102,15 @@ class CopyDamageTest {
         BlockDb first = shards.get(0);
         return layout == null
                 ? first.backup(to, new BackupOptions(true, link), BackupScene.QUIET)
-                : first.shardBackups().write(to, shards.stream().<BackupSource>map(BlockDb::shardBackups).toList(),
-                        () -> shards.stream().map(db -> db.snapshot().height()).toList());
+                : first.shardBackups()
+                        .write(
+                                to,
+                                shards.stream()
+                                        .<BackupSource>map(BlockDb::shardBackups)
+                                        .toList(),
+                                () -> shards.stream()
+                                        .map(db -> db.snapshot().height())
+                                        .toList());
     }
 
     private MemoryFileSystem restore(Path from, long blocks) throws IOException {
@@ -129,7 +137,10 @@ class CopyDamageTest {
     }
 
     private List<Path> filesOf(Path directory) {
-        return disk.snapshot().keySet().stream().filter(path -> path.startsWith(directory + "/") && !path.endsWith("/")).map(Path::of).toList();
+        return disk.snapshot().keySet().stream()
+                .filter(path -> path.startsWith(directory + "/") && !path.endsWith("/"))
+                .map(Path::of)
+                .toList();
     }
 
     @ParameterizedTest
@@ -186,7 +197,8 @@ class CopyDamageTest {
 
     private void assertFailsAndKeepsTheCopy(boolean link) throws IOException {
         Map<String, String> before = new TreeMap<>(disk.snapshot().subMap(COPY + "/", COPY + "0"));
-        String message = assertThrows(CorruptionException.class, () -> backUp(COPY, link)).getMessage();
+        String message = assertThrows(CorruptionException.class, () -> backUp(COPY, link))
+                .getMessage();
         assertTrue(message.contains("the earlier copy was kept"), message);
         assertEquals(before, disk.snapshot().subMap(COPY + "/", COPY + "0"));
     }

@@ -80,7 +80,11 @@ record KeyFile(List<String> lines) {
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(key, "HmacSHA256"));
-            return mac.doFinal(ByteBuffer.allocate(label.length() + salt.length + 1).put(label.getBytes(UTF_8)).put(salt).put((byte) 1).array());
+            return mac.doFinal(ByteBuffer.allocate(label.length() + salt.length + 1)
+                    .put(label.getBytes(UTF_8))
+                    .put(salt)
+                    .put((byte) 1)
+                    .array());
         } catch (GeneralSecurityException e) {
             throw new AssertionError(e);
         }

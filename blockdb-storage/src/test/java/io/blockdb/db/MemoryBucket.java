@@ -27,7 +27,7 @@ final class MemoryBucket implements Bucket {
     private long ids;
     private volatile Hook hook = (verb, name) -> {};
     private String deletable = "";
- private volatile boolean ignoresRenewals;
+    private volatile boolean ignoresRenewals;
 
     /** Runs before each request. It may fail it, or send other requests first. */
     interface Hook {
@@ -53,9 +53,11 @@ final class MemoryBucket implements Bucket {
     }
 
     /** Answers that a lock was renewed, and leaves it as it is. */
- void ignoreRenewals(boolean ignore) { ignoresRenewals = ignore; }
+    void ignoreRenewals(boolean ignore) {
+        ignoresRenewals = ignore;
+    }
 
- void unhook() {
+    void unhook() {
         hook = (verb, name) -> {};
     }
 
@@ -97,22 +99,39 @@ final class MemoryBucket implements Bucket {
     }
 
     /** The names of which any version has some bytes. */
-    List<String> having(byte[] bytes) { return having(bytes, KeyFile.NONE); }
+    List<String> having(byte[] bytes) {
+        return having(bytes, KeyFile.NONE);
+    }
 
- /** Likewise, for somebody who has the keys. Nobody can read a damaged object. */
- synchronized List<String> having(byte[] bytes, KeyFile keys) {
- String wanted = new String(bytes, ISO_8859_1);
- return objects.keySet().stream().filter(name -> objects.get(name).stream().anyMatch(version -> version.content != null && text(keys, name, version.content).contains(wanted))).toList(); }
+    /** Likewise, for somebody who has the keys. Nobody can read a damaged object. */
+    synchronized List<String> having(byte[] bytes, KeyFile keys) {
+        String wanted = new String(bytes, ISO_8859_1);
+        return objects.keySet().stream()
+                .filter(name -> objects.get(name).stream()
+                        .anyMatch(version -> version.content != null
+                                && text(keys, name, version.content).contains(wanted)))
+                .toList();
+    }
 
- private static String text(KeyFile keys, String name, byte[] content) {
- try { return new String(keys.decrypt(name, content), ISO_8859_1); } catch (GeneralSecurityException | RuntimeException damaged) { return ""; } }
+    private static String text(KeyFile keys, String name, byte[] content) {
+        try {
+            return new String(keys.decrypt(name, content), ISO_8859_1);
+        } catch (GeneralSecurityException | RuntimeException damaged) {
+            return "";
+        }
+    }
 
- /** Changes the current version, as a disk does. */
- synchronized void change(String name, byte[] content) { Stored old = objects.get(name).get(0); objects.get(name).set(0, new Stored(old.id, content, old.time, old.lockedUntil)); }
+    /** Changes the current version, as a disk does. */
+    synchronized void change(String name, byte[] content) {
+        Stored old = objects.get(name).get(0);
+        objects.get(name).set(0, new Stored(old.id, content, old.time, old.lockedUntil));
+    }
 
- synchronized byte[] content(String name) { return find(name, null).content.clone(); }
+    synchronized byte[] content(String name) {
+        return find(name, null).content.clone();
+    }
 
- private Map<String, List<Stored>> below(String prefix, String after) {
+    private Map<String, List<Stored>> below(String prefix, String after) {
         boolean first = after.compareTo(prefix) < 0;
         return objects.subMap(first ? prefix : after, first, prefix + Character.MAX_VALUE, false);
     }
@@ -201,7 +220,9 @@ final class MemoryBucket implements Bucket {
     @Override
     public void renewLock(String name, String version, Instant until) throws IOException {
         hook.before("lock", name);
- if (ignoresRenewals) { return; }
+        if (ignoresRenewals) {
+            return;
+        }
         synchronized (this) {
             Stored found = find(name, version);
             if (found == null) {

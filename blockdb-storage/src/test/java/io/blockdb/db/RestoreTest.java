@@ -81,7 +81,7 @@ class RestoreTest {
             db.put("more".getBytes(UTF_8), "1".getBytes(UTF_8));
             assertEquals(report.blocks() + 1, db.checkpoint().treeSize());
         }
-        
+
         assertEquals(
                 List.of("BACKUPS", "LOCK", "index", "keys", "ledger", "tree"),
                 files.list(Workload.ROOT).stream()
@@ -200,10 +200,14 @@ class RestoreTest {
         restore(counted, null);
         long mutations = counted.mutations() - before;
         // The last operations move the files into place.
- Set<Long> places = new TreeSet<>();
- for (long n : Sample.places(1, mutations, 10)) { places.add(n); }
- for (long n : Sample.places(mutations - 15, mutations, 2)) { places.add(n); }
- for (long n : places) {
+        Set<Long> places = new TreeSet<>();
+        for (long n : Sample.places(1, mutations, 10)) {
+            places.add(n);
+        }
+        for (long n : Sample.places(mutations - 15, mutations, 2)) {
+            places.add(n);
+        }
+        for (long n : places) {
             MemoryFileSystem disk = files.processCrashClone();
             disk.crashAt(n, random);
             boolean done = false;

@@ -462,16 +462,23 @@ public final class MemoryFileSystem implements FileSystem {
         parent.rename(MemoryTree.name(from), MemoryTree.name(to));
     }
 
-    @Override public synchronized void move(Path from, Path to) throws IOException {
- begin(Operation.RENAME, from);
- MemoryNode node = tree.find(from);
- if (node == null) { throw new NoSuchFileException(from.toString()); }
- if (tree.find(to) != null) { throw new FileAlreadyExistsException(to.toString()); }
- refuseOnWindows(to, handle -> handle.path.startsWith(from));
- tree.directoryOf(to).put(MemoryTree.name(to), node);
- tree.directoryOf(from).remove(MemoryTree.name(from)); }
+    @Override
+    public synchronized void move(Path from, Path to) throws IOException {
+        begin(Operation.RENAME, from);
+        MemoryNode node = tree.find(from);
+        if (node == null) {
+            throw new NoSuchFileException(from.toString());
+        }
+        if (tree.find(to) != null) {
+            throw new FileAlreadyExistsException(to.toString());
+        }
+        refuseOnWindows(to, handle -> handle.path.startsWith(from));
+        tree.directoryOf(to).put(MemoryTree.name(to), node);
+        tree.directoryOf(from).remove(MemoryTree.name(from));
+    }
 
- @Override public synchronized boolean link(Path existing, Path link) throws IOException {
+    @Override
+    public synchronized boolean link(Path existing, Path link) throws IOException {
         begin(Operation.LINK, link);
         MemoryNode.File node = tree.file(existing);
         MemoryNode.Directory parent = tree.directoryOf(link);

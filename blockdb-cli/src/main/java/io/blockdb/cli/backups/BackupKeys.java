@@ -31,14 +31,21 @@ final class BackupKeys {
             description = "How many of the signers must have signed; default: 1.")
     private @Nullable Integer threshold;
 
-    @Option(names = "--backup-key", paramLabel = "FILE", description = "The key file of an encrypted continuous backup.")
- private @Nullable Path keyFile;
+    @Option(
+            names = "--backup-key",
+            paramLabel = "FILE",
+            description = "The key file of an encrypted continuous backup.")
+    private @Nullable Path keyFile;
 
- boolean hasKeyFile() { return keyFile != null; }
+    boolean hasKeyFile() {
+        return keyFile != null;
+    }
 
- BackupEncryption encryption() throws IOException { return keyFile == null ? BackupEncryption.NONE : BackupEncryption.read(keyFile); }
+    BackupEncryption encryption() throws IOException {
+        return keyFile == null ? BackupEncryption.NONE : BackupEncryption.read(keyFile);
+    }
 
- private int threshold() {
+    private int threshold() {
         if (threshold != null && signers.isEmpty()) {
             throw new UsageException("--threshold needs --key: it says how many of those signers must have signed");
         }

@@ -47,8 +47,10 @@ final class BackupNewKeyCommand extends BaseCommand {
         OutputFormat format = format();
         String name = Text.printable(file.toString());
         if (Files.exists(file) != replace) {
-            throw new UsageException(
-                    name + (replace ? " does not exist; leave out --replace" : " exists; to add a key to it, give --replace"));
+            throw new UsageException(name
+                    + (replace
+                            ? " does not exist; leave out --replace"
+                            : " exists; to add a key to it, give --replace"));
         }
         String id = BackupEncryption.generate(file, replace).ids().get(0);
         if (format == OutputFormat.JSON) {

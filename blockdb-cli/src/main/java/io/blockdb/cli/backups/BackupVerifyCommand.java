@@ -78,7 +78,8 @@ final class BackupVerifyCommand extends BaseCommand {
         Bucket bucket = place.bucket(session());
         BucketReport report;
         try (ProgressBar bar = new ProgressBar(session(), "Verifying")) {
-            report = ContinuousBackup.verify(bucket, keys.encryption(), keys.verifiers(), BackupLocation.progress(bar), messages()::note);
+            report = ContinuousBackup.verify(
+                    bucket, keys.encryption(), keys.verifiers(), BackupLocation.progress(bar), messages()::note);
         }
         if (format == OutputFormat.JSON) {
             printJson(bucket, report);

@@ -121,8 +121,10 @@ public final class RestoreCommand extends BaseCommand {
         Path directory = root().directory();
         if (place.isContinuous(session())) {
             restoreContinuous(place, directory, format);
-        } else if (keys.hasKeyFile()) { throw new UsageException("--backup-key needs a continuous backup, and " + Text.printable(place.text()) + " is none");
- } else if (salvage) {
+        } else if (keys.hasKeyFile()) {
+            throw new UsageException(
+                    "--backup-key needs a continuous backup, and " + Text.printable(place.text()) + " is none");
+        } else if (salvage) {
             throw new UsageException("--salvage needs a continuous backup. For a damaged copy, use 'verify --repair'");
         } else if (at != null) {
             throw new UsageException("--at needs a continuous backup. To read the past of this one, use --at with"
@@ -195,7 +197,9 @@ public final class RestoreCommand extends BaseCommand {
         RestoreResult result = restore(
                 directory,
                 bar -> ContinuousBackup.restore(
-                        place.bucket(session()), keys.encryption(), directory,
+                        place.bucket(session()),
+                        keys.encryption(),
+                        directory,
                         root().options(),
                         request,
                         BackupLocation.progress(bar),
@@ -268,8 +272,11 @@ public final class RestoreCommand extends BaseCommand {
                                 CountFormat.format(result.lostValues(), "value"),
                                 CountFormat.format(result.damagedObjects(), "missing or damaged object"),
                                 Text.printable(
-                                        directory.resolve(RestoreResult.LOST).toString()))); } else if (Files.exists(directory.resolve(RestoreResult.LOST))) {
- out().line("Left out missing or damaged time stamps. " + Text.printable(directory.resolve(RestoreResult.LOST).toString()) + " lists them"); }
+                                        directory.resolve(RestoreResult.LOST).toString())));
+            } else if (Files.exists(directory.resolve(RestoreResult.LOST))) {
+                out().line("Left out missing or damaged time stamps. "
+                        + Text.printable(directory.resolve(RestoreResult.LOST).toString()) + " lists them");
+            }
         }
         BackupKeys.notes(reports).forEach(messages()::note);
         if (reports.size() > 1) {

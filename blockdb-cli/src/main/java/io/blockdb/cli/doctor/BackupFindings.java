@@ -22,7 +22,10 @@ final class BackupFindings {
     static List<Finding> ofKey(String section, @Nullable String id) {
         return id == null || id.isEmpty()
                 ? List.of()
-                : List.of(Finding.ok(section, "backup key", id + " encrypts the continuous backup, which is lost without a copy of"
-                        + " the key file in another place. Try that copy with 'backup verify --backup-key'"));
+                : List.of(Finding.ok(
+                        section,
+                        "backup key",
+                        id + " encrypts the continuous backup, which is lost without a copy of"
+                                + " the key file in another place. Try that copy with 'backup verify --backup-key'"));
     }
 }

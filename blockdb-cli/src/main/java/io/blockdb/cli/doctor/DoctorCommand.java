@@ -56,7 +56,7 @@ public final class DoctorCommand extends BaseCommand {
                 answers = ServerFindings.addTo(findings, RemoteDatabaseProvider.required(root(), "doctor"));
             } else {
                 findings.addAll(DirectoryFindings.all(root().directory()));
- findings.addAll(BackupFindings.of(root().directory()));
+                findings.addAll(BackupFindings.of(root().directory()));
             }
             if (answers) {
                 findings.addAll(DatabaseFindings.all(database()));

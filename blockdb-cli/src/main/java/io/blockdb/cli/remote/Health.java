@@ -31,7 +31,8 @@ public record Health(
         long height,
         long entries,
         long time,
-        List<ReportedDuty> duties, @Nullable String backupKey) {
+        List<ReportedDuty> duties,
+        @Nullable String backupKey) {
     /**
      * As {@link DutyStatus}. The state is text, because a newer server may know more states.
      *
@@ -107,6 +108,7 @@ public record Health(
                         fields.number("blockchain_height"),
                         fields.number("total_records", 0),
                         time(fields),
-                        ReportedDuty.allOf(fields), fields.has("backup") ? fields.object("backup").textOrNull("key_id") : null));
+                        ReportedDuty.allOf(fields),
+                        fields.has("backup") ? fields.object("backup").textOrNull("key_id") : null));
     }
 }

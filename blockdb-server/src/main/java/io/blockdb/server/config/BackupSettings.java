@@ -44,18 +44,23 @@ public final class BackupSettings {
                     "a pack will replace are locked for less time, and erasable values never.");
 
     public static final Setting<Optional<Path>> KEY_FILE = TABLE.declare("key_file", PATH_OR_NONE, "")
- .flag("--backup-key")
- .outbound()
- .help("File with the keys that encrypt the backup, from 'blockdb-cli backup new-key'. Begin at a new url, and give all",
- "members the same file. Keep a copy in another place: without it the backup is lost.");
+            .flag("--backup-key")
+            .outbound()
+            .help(
+                    "File with the keys that encrypt the backup, from 'blockdb-cli backup new-key'. Begin at a new url, and give all",
+                    "members the same file. Keep a copy in another place: without it the backup is lost.");
 
- private BackupSettings() {}
+    private BackupSettings() {}
 
- /** Reads the keys that the settings name. */
- public static BackupEncryption encryption(SettingValues values) throws IOException {
- Path file = values.get(KEY_FILE).orElse(null);
- try { return file == null ? BackupEncryption.NONE : BackupEncryption.read(file); }
- catch (FileSystemException e) { throw new IOException("backup.key_file: " + file + " is missing, or this user may not read it", e); } }
+    /** Reads the keys that the settings name. */
+    public static BackupEncryption encryption(SettingValues values) throws IOException {
+        Path file = values.get(KEY_FILE).orElse(null);
+        try {
+            return file == null ? BackupEncryption.NONE : BackupEncryption.read(file);
+        } catch (FileSystemException e) {
+            throw new IOException("backup.key_file: " + file + " is missing, or this user may not read it", e);
+        }
+    }
 
     /** What is wrong with the URL, or null. */
     static @Nullable String problem(SettingValues values) {
@@ -73,8 +78,12 @@ public final class BackupSettings {
             if (backup.startsWith(data) || data.startsWith(backup)) {
                 return "must be a directory outside the data directory, on another disk";
             }
-            if (values.get(KEY_FILE).filter(key -> key.toAbsolutePath().normalize().startsWith(backup)).isPresent()) { return "must not contain backup.key_file"; }
- return values.get(LOCK).isZero() ? null : "must be an S3 bucket, because backup.lock is set";
+            if (values.get(KEY_FILE)
+                    .filter(key -> key.toAbsolutePath().normalize().startsWith(backup))
+                    .isPresent()) {
+                return "must not contain backup.key_file";
+            }
+            return values.get(LOCK).isZero() ? null : "must be an S3 bucket, because backup.lock is set";
         } catch (IllegalArgumentException wrong) {
             return "is wrong: " + wrong.getMessage();
         }

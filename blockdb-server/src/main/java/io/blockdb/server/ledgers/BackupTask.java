@@ -65,11 +65,11 @@ public final class BackupTask implements AutoCloseable {
     private final Node node;
     private final Duration interval;
 
- /** Between two looks at the work. A short lock needs its renewal and its pack sooner. */
- private final Duration period;
+    /** Between two looks at the work. A short lock needs its renewal and its pack sooner. */
+    private final Duration period;
 
     private final Bucket dataDirectory;
- private final String keyId;
+    private final String keyId;
 
     /** Null if the settings name no bucket. */
     private final @Nullable ContinuousBackup backup;
@@ -137,11 +137,13 @@ public final class BackupTask implements AutoCloseable {
         this.node = node;
         this.interval = config.get(BackupSettings.INTERVAL);
         Duration lock = config.get(BackupSettings.LOCK);
- this.period = lock.isZero() ? PAUSE_MAX : Collections.min(List.of(PAUSE_MAX, lock.dividedBy(8).plus(HURRY)));
- this.dataDirectory = Buckets.open(directory.toString(), Map.of());
+        this.period = lock.isZero()
+                ? PAUSE_MAX
+                : Collections.min(List.of(PAUSE_MAX, lock.dividedBy(8).plus(HURRY)));
+        this.dataDirectory = Buckets.open(directory.toString(), Map.of());
         BackupEncryption keys = readKeys(config);
- this.keyId = keys.ids().stream().findFirst().orElse("");
- this.host = new NodeBackupHost(node, config.clustered(), directory, bucket == null ? "" : bucket.url(), keyId);
+        this.keyId = keys.ids().stream().findFirst().orElse("");
+        this.host = new NodeBackupHost(node, config.clustered(), directory, bucket == null ? "" : bucket.url(), keyId);
         this.copying = duty("backup", "writing the continuous backup", this::round)
                 .overdueAfter(Duration.ofHours(1))
                 .behind("seconds", () -> lag().toSeconds());
@@ -154,9 +156,12 @@ public final class BackupTask implements AutoCloseable {
                         () -> blocksErasures() ? "it waits until the duty 'backup' works again" : null)
                 .check(DutyStatus.State.FAILING, () -> finding(BucketMaintenance::unfit))
                 .check(DutyStatus.State.FAILING, () -> finding(BucketMaintenance::archived))
-.behind("values", () -> blocksErasures() ? -1 : erasuresLeft());
-        this.locking =
-                duty("backup_locks", "renewing the locks of the backup", () -> maintain(BucketMaintenance::renewLocks)).check(DutyStatus.State.OVERDUE, () -> finding(BucketMaintenance::unlocked));
+                .behind("values", () -> blocksErasures() ? -1 : erasuresLeft());
+        this.locking = duty(
+                        "backup_locks",
+                        "renewing the locks of the backup",
+                        () -> maintain(BucketMaintenance::renewLocks))
+                .check(DutyStatus.State.OVERDUE, () -> finding(BucketMaintenance::unlocked));
         this.packing = duty(
                         "backup_packs",
                         "packing and repairing the backup",
@@ -169,8 +174,7 @@ public final class BackupTask implements AutoCloseable {
                 .toList();
         this.backup = bucket == null
                 ? null
-                : new ContinuousBackup(
-                        bucket, keys, BucketPolicy.of(lock), host, shards, feed.cuts());
+                : new ContinuousBackup(bucket, keys, BucketPolicy.of(lock), host, shards, feed.cuts());
         all.forEach(duties.ofServer()::add);
         if (backup != null) {
             Duty.start("backup-maintenance", null, List.of(erasing, locking, packing));
@@ -180,12 +184,21 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /** The start has checked the file. If it has gone since then, nothing is uploaded. */
- private BackupEncryption readKeys(ServerConfig config) { try { return BackupSettings.encryption(config); } catch (IOException e) { stopped = e.getMessage() + ". Then start the server again"; return BackupEncryption.NONE; } }
+    private BackupEncryption readKeys(ServerConfig config) {
+        try {
+            return BackupSettings.encryption(config);
+        } catch (IOException e) {
+            stopped = e.getMessage() + ". Then start the server again";
+            return BackupEncryption.NONE;
+        }
+    }
 
- /** The id of the key that encrypts the backup; empty if there is none. */
- public String keyId() { return keyId; }
+    /** The id of the key that encrypts the backup; empty if there is none. */
+    public String keyId() {
+        return keyId;
+    }
 
- private @Nullable String finding(Function<BucketMaintenance, @Nullable String> question) {
+    private @Nullable String finding(Function<BucketMaintenance, @Nullable String> question) {
         return backup != null && leads ? question.apply(backup.maintenance()) : null;
     }
 
@@ -231,9 +244,11 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /** As {@link BucketMaintenance#lockedUntil}; null unless this node writes the backup. */
- public @Nullable Instant lockedUntil() { return backup != null && leads ? backup.maintenance().lockedUntil() : null; }
+    public @Nullable Instant lockedUntil() {
+        return backup != null && leads ? backup.maintenance().lockedUntil() : null;
+    }
 
- /** Whether a backup is configured. */
+    /** Whether a backup is configured. */
     public boolean isOn() {
         return backup != null;
     }
@@ -261,8 +276,8 @@ public final class BackupTask implements AutoCloseable {
                         sentence("waits", otherWriter),
                         sentence("is damaged, and not yet repaired", finding(BucketMaintenance::damage)),
                         sentence("cannot remove an erased value, and tries again", leads ? erasing.failure() : null),
- sentence("may still have an erased value", finding(BucketMaintenance::archived)),
- sentence("is not locked", finding(BucketMaintenance::unlocked)))
+                        sentence("may still have an erased value", finding(BucketMaintenance::archived)),
+                        sentence("is not locked", finding(BucketMaintenance::unlocked)))
                 .filter(sentence -> !sentence.isEmpty())
                 .findFirst()
                 .orElse("");
@@ -377,7 +392,10 @@ public final class BackupTask implements AutoCloseable {
         uploadAtNanos = begin + interval.toNanos();
         uploaded = last;
         host.rememberBackup();
-        if (last && (writer.erasuresLeft() == 0 || erasing.failure() != null || finding(BucketMaintenance::archived) != null)) {
+        if (last
+                && (writer.erasuresLeft() == 0
+                        || erasing.failure() != null
+                        || finding(BucketMaintenance::archived) != null)) {
             writer.copyStamps(dataDirectory);
             writer.release();
             finished = true;
@@ -389,7 +407,9 @@ public final class BackupTask implements AutoCloseable {
     private void follow(ContinuousBackup writer) throws IOException {
         if (!closing && waiting.get() > 0) {
             writer.follow();
-        } else if (!closing && !host.hasSeenBackup() && writer.exists()) { writer.requireKey(); host.rememberBackup();
+        } else if (!closing && !host.hasSeenBackup() && writer.exists()) {
+            writer.requireKey();
+            host.rememberBackup();
         }
     }
 

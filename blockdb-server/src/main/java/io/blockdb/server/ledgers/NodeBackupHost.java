@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -28,15 +27,15 @@ final class NodeBackupHost implements BackupHost {
     private static final String TOPIC = "backup-packs?";
 
     /** A member that knows encryption repeats this question, followed by the id of its key. */
- private static final String KEY_TOPIC = "backup-key?";
+    private static final String KEY_TOPIC = "backup-key?";
 
- private static final Duration ANSWER_PATIENCE = Duration.ofSeconds(2);
+    private static final Duration ANSWER_PATIENCE = Duration.ofSeconds(2);
 
     private final Node node;
     private final boolean clustered;
     private final Path directory;
     private final String url;
- private final String keyId;
+    private final String keyId;
     private volatile boolean remembered;
 
     /**
@@ -46,12 +45,14 @@ final class NodeBackupHost implements BackupHost {
      */
     private record WriterFile(String id, String url, String keyId) {}
 
-    NodeBackupHost(Node node, boolean clustered, Path dataDirectory, String url, String keyId) { this.node = node; this.keyId = keyId;
+    NodeBackupHost(Node node, boolean clustered, Path dataDirectory, String url, String keyId) {
+        this.node = node;
+        this.keyId = keyId;
         this.clustered = clustered;
         this.directory = dataDirectory;
         this.url = url;
         node.answerAbout(KEY_TOPIC, question -> CompletableFuture.completedFuture((KEY_TOPIC + keyId).getBytes(UTF_8)));
- node.answerAbout(TOPIC, CompletableFuture::completedFuture);
+        node.answerAbout(TOPIC, CompletableFuture::completedFuture);
     }
 
     /** A restored cluster has another generation. A copied directory has another id or path. */
@@ -68,11 +69,10 @@ final class NodeBackupHost implements BackupHost {
 
     @Override
     public @Nullable String packsBlocked() {
-        
+
         List<ClusterStatus.Member> members = node.cluster().members();
         for (ClusterStatus.Member member : members) {
-            if (!member.id().equals(node.nodeId())
-                    && !ask(member, TOPIC).equals(TOPIC)){
+            if (!member.id().equals(node.nodeId()) && !ask(member, TOPIC).equals(TOPIC)) {
                 return "member '" + member.id() + "' runs an older release, or does not answer. Upgrade or start it";
             }
         }
@@ -80,24 +80,38 @@ final class NodeBackupHost implements BackupHost {
     }
 
     /** The answer of a member; empty if there is none. */
- private String ask(ClusterStatus.Member member, String topic) {
- return node.ask(member.id(), topic.getBytes(UTF_8)).handle((answer, failure) -> answer == null ? "" : new String(answer, UTF_8)).completeOnTimeout("", ANSWER_PATIENCE.toMillis(), TimeUnit.MILLISECONDS).join(); }
+    private String ask(ClusterStatus.Member member, String topic) {
+        return node.ask(member.id(), topic.getBytes(UTF_8))
+                .handle((answer, failure) -> answer == null ? "" : new String(answer, UTF_8))
+                .completeOnTimeout("", ANSWER_PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+    }
 
- /** An empty bucket does not say whether it shall be encrypted, so the members that answer must agree. */
- private void requireSameKey(ClusterStatus.Member member) throws IOException {
- boolean answers = ask(member, TOPIC).equals(TOPIC);
- String answer = answers ? ask(member, KEY_TOPIC) : "";
- if (answer.startsWith(KEY_TOPIC) && !answer.equals(KEY_TOPIC) && keyId.isEmpty()) {
- throw new IOException("member '" + member.id() + "' has a backup key, and this one has none. Give all members the same backup.key_file");
- } else if (answers && !answer.startsWith(KEY_TOPIC) && !keyId.isEmpty()) {
- throw new IOException("member '" + member.id() + "' runs a release that cannot encrypt the backup. Upgrade it"); } }
+    /** An empty bucket does not say whether it shall be encrypted, so the members that answer must agree. */
+    private void requireSameKey(ClusterStatus.Member member) throws IOException {
+        boolean answers = ask(member, TOPIC).equals(TOPIC);
+        String answer = answers ? ask(member, KEY_TOPIC) : "";
+        if (answer.startsWith(KEY_TOPIC) && !answer.equals(KEY_TOPIC) && keyId.isEmpty()) {
+            throw new IOException("member '" + member.id()
+                    + "' has a backup key, and this one has none. Give all members the same backup.key_file");
+        } else if (answers && !answer.startsWith(KEY_TOPIC) && !keyId.isEmpty()) {
+            throw new IOException(
+                    "member '" + member.id() + "' runs a release that cannot encrypt the backup. Upgrade it");
+        }
+    }
 
- @Override public void beforeNewBackup() throws IOException {
+    @Override
+    public void beforeNewBackup() throws IOException {
         if (file().url().equals(url)) {
             throw new BackupRefusedException(url + " had the backup of this server, and is empty now: its objects were"
                     + " deleted, or a disk is not mounted. Bring them back, or delete "
-                    + directory.resolve(FILE_NAME) + " to begin a new backup"); }
- for (ClusterStatus.Member member : clustered ? node.cluster().members() : List.<ClusterStatus.Member>of()) { if (!member.id().equals(node.nodeId())) { requireSameKey(member); } }
+                    + directory.resolve(FILE_NAME) + " to begin a new backup");
+        }
+        for (ClusterStatus.Member member : clustered ? node.cluster().members() : List.<ClusterStatus.Member>of()) {
+            if (!member.id().equals(node.nodeId())) {
+                requireSameKey(member);
+            }
+        }
     }
 
     boolean hasSeenBackup() {
@@ -106,7 +120,8 @@ final class NodeBackupHost implements BackupHost {
 
     /** Records that the URL has a backup. */
     void rememberBackup() throws IOException {
-        if (!remembered && !file().equals(new WriterFile(file().id(), url, keyId))) { write(new WriterFile(file().id(), url, keyId));
+        if (!remembered && !file().equals(new WriterFile(file().id(), url, keyId))) {
+            write(new WriterFile(file().id(), url, keyId));
         }
         remembered = true;
     }

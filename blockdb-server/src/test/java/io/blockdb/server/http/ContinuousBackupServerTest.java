@@ -190,28 +190,39 @@ class ContinuousBackupServerTest {
         }
     }
 
-    @Test void aServerWithoutTheKeyUploadsNothing() throws Exception {
- Path data = root.resolve("data");
- Path file = root.resolve("backup.key");
- BackupEncryption keys = BackupEncryption.generate(file, false);
- Map<String, String> encrypting = Map.of("backup.url", directory().toString(), "backup.key_file", file.toString());
- try (RunningServer server = new RunningServer(data, encrypting)) {
- post(server, "tables", "{'name':'people','policy':'versioned','erasable':true}");
- putSecret(server, "first");
- assertTrue(server.get("/health").body().contains("\"key_id\":\"" + keys.ids().get(0))); }
- List<String> objects = bucket().list("", "", 100);
- try (RunningServer server = new RunningServer(data, settings("20ms"))) {
- putSecret(server, "second");
- awaitDegraded(server, "stopped", "no backup key is given"); }
- Files.delete(file);
- try (RunningServer server = new RunningServer(data, encrypting)) { awaitDegraded(server, "stopped", "backup.key_file"); }
- assertEquals(objects, bucket().list("", "", 100));
- assertEquals(List.of(), Directories.filesWith(directory(), SECRET));
- ContinuousBackup.verify(bucket(), keys, List.of(), (done, total) -> {}, note -> {}); }
+    @Test
+    void aServerWithoutTheKeyUploadsNothing() throws Exception {
+        Path data = root.resolve("data");
+        Path file = root.resolve("backup.key");
+        BackupEncryption keys = BackupEncryption.generate(file, false);
+        Map<String, String> encrypting =
+                Map.of("backup.url", directory().toString(), "backup.key_file", file.toString());
+        try (RunningServer server = new RunningServer(data, encrypting)) {
+            post(server, "tables", "{'name':'people','policy':'versioned','erasable':true}");
+            putSecret(server, "first");
+            assertTrue(server.get("/health")
+                    .body()
+                    .contains("\"key_id\":\"" + keys.ids().get(0)));
+        }
+        List<String> objects = bucket().list("", "", 100);
+        try (RunningServer server = new RunningServer(data, settings("20ms"))) {
+            putSecret(server, "second");
+            awaitDegraded(server, "stopped", "no backup key is given");
+        }
+        Files.delete(file);
+        try (RunningServer server = new RunningServer(data, encrypting)) {
+            awaitDegraded(server, "stopped", "backup.key_file");
+        }
+        assertEquals(objects, bucket().list("", "", 100));
+        assertEquals(List.of(), Directories.filesWith(directory(), SECRET));
+        ContinuousBackup.verify(bucket(), keys, List.of(), (done, total) -> {}, note -> {});
+    }
 
- @Test void refusesWrongSettingsWithoutRepeatingASecret() {
+    @Test
+    void refusesWrongSettingsWithoutRepeatingASecret() {
         for (Map<String, String> settings : List.of(
-                Map.of("backup.url", "s3://id:hush@books"), Map.of("backup.url", "backup", "backup.key_file", "backup/key"),
+                Map.of("backup.url", "s3://id:hush@books"),
+                Map.of("backup.url", "backup", "backup.key_file", "backup/key"),
                 Map.of("backup.url", "data/backup", "database.data_dir", "data"),
                 Map.of("backup.url", directory().toString(), "backup.lock", "1d"))) {
             String message = assertThrows(IllegalArgumentException.class, () -> ServerConfig.of(settings))

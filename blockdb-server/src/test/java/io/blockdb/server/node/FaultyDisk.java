@@ -210,9 +210,13 @@ public final class FaultyDisk implements FileSystem {
         real.rename(from, to);
     }
 
-    @Override public void move(Path from, Path to) throws IOException { real.move(from, to); }
+    @Override
+    public void move(Path from, Path to) throws IOException {
+        real.move(from, to);
+    }
 
- @Override public boolean link(Path existing, Path link) throws IOException {
+    @Override
+    public boolean link(Path existing, Path link) throws IOException {
         return real.link(existing, link);
     }
 

@@ -202,8 +202,11 @@ public final class Backup {
             if (options.readOnly() && covered < through.blocks() && notSigned.isEmpty()) {
                 notSigned = "only the process that writes to the database can sign";
             }
-            if (covered == 0 && before != null && before.checkpoint()) { requireOldCheckpoint(target); }
- long time = options.environment().clock().micros(); finish(
+            if (covered == 0 && before != null && before.checkpoint()) {
+                requireOldCheckpoint(target);
+            }
+            long time = options.environment().clock().micros();
+            finish(
                     target,
                     new BackupFormat.Content(
                             ledgerId,
@@ -232,14 +235,17 @@ public final class Backup {
     }
 
     /** No new checkpoint replaces that of the earlier backup, so a restore depends on it. */
- private void requireOldCheckpoint(DataDirectory target) throws IOException {
- Checkpoint old = BackupRestore.checkpoint(fileSystem, target.root());
- LedgerIntegrityCheck proof = new LedgerIntegrityCheck(old.treeSize());
- proof.run(open.ledger(), bytes -> {});
- if (!old.root().equals(proof.root()) || CheckpointSignatures.problem(old, proof.keys()) != null) {
- throw new BackupRefusedException(target.root() + " has a damaged checkpoint, and no other is at hand; choose another directory"); } }
+    private void requireOldCheckpoint(DataDirectory target) throws IOException {
+        Checkpoint old = BackupRestore.checkpoint(fileSystem, target.root());
+        LedgerIntegrityCheck proof = new LedgerIntegrityCheck(old.treeSize());
+        proof.run(open.ledger(), bytes -> {});
+        if (!old.root().equals(proof.root()) || CheckpointSignatures.problem(old, proof.keys()) != null) {
+            throw new BackupRefusedException(
+                    target.root() + " has a damaged checkpoint, and no other is at hand; choose another directory");
+        }
+    }
 
- /** An erasure has extended the copy, and a restore with keys would refuse its unsigned end. */
+    /** An erasure has extended the copy, and a restore with keys would refuse its unsigned end. */
     private Checkpoint signAgain(PrefixSigner signer, LedgerPoint end, Checkpoint older) throws IOException {
         try {
             return signer.sign(end.blocks());
@@ -394,12 +400,20 @@ public final class Backup {
     private boolean copyKeys(DataDirectory target) throws IOException {
         boolean any = false;
         for (String name : fileSystem.list(source.keys())) {
- Path to = target.keys().resolve(name);
- if (name.endsWith(".pem") && (how.withKeys() || fileSystem.exists(to))) {
- try (ReadableFile key = fileSystem.openForReading(source.keys().resolve(name))) {
- if (!fileSystem.exists(to)) { copies.copy(key, to, true); }
- else if (!copies.same(key, to)) { throw new BackupRefusedException(to + " differs from the key of the database, so one of them is damaged. Keep this copy, and choose another directory"); } }
- any = true; } }
+            Path to = target.keys().resolve(name);
+            if (name.endsWith(".pem") && (how.withKeys() || fileSystem.exists(to))) {
+                try (ReadableFile key = fileSystem.openForReading(source.keys().resolve(name))) {
+                    if (!fileSystem.exists(to)) {
+                        copies.copy(key, to, true);
+                    } else if (!copies.same(key, to)) {
+                        throw new BackupRefusedException(
+                                to
+                                        + " differs from the key of the database, so one of them is damaged. Keep this copy, and choose another directory");
+                    }
+                }
+                any = true;
+            }
+        }
         fileSystem.syncDirectory(target.keys());
         return any;
     }

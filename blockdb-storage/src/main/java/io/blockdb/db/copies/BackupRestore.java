@@ -89,12 +89,18 @@ public final class BackupRestore {
         RestoreResult result;
         try (DataDirectory from = DataDirectory.open(fileSystem, backup, true, false)) {
             BackupFormat.Content content = content(from.root());
-            result = copy(from, temporary, content, content.checkpoint() ? checkpoint(fileSystem, from.root()) : null, dropUnsigned);
+            result = copy(
+                    from,
+                    temporary,
+                    content,
+                    content.checkpoint() ? checkpoint(fileSystem, from.root()) : null,
+                    dropUnsigned);
         }
         if (result.isReadOnly()) {
             DataDirectory.markAsPast(fileSystem, temporary);
         }
-        finish(); return result;
+        finish();
+        return result;
     }
 
     /** Checks the target, and returns the temporary directory. */
@@ -148,7 +154,10 @@ public final class BackupRestore {
         }
         // The stamps of all shards lie at the top of a data directory.
         long damaged;
- try (LossReport lost = new LossReport(fileSystem, place.temporary())) { TimeStampCopier.restore(options.environment(), from.root(), place.temporary(), report, lost); damaged = lost.damagedObjects(); }
+        try (LossReport lost = new LossReport(fileSystem, place.temporary())) {
+            TimeStampCopier.restore(options.environment(), from.root(), place.temporary(), report, lost);
+            damaged = lost.damagedObjects();
+        }
         MemberList.copy(fileSystem, from.root(), temporary);
         opener.openAndClose(temporary, options.withCheckpointAtClose(false));
         End end = copied.end;
@@ -162,7 +171,9 @@ public final class BackupRestore {
                         false,
                         0,
                         0),
-                head.entries() - end.entries(), 0, damaged);
+                head.entries() - end.entries(),
+                0,
+                damaged);
     }
 
     private Copied copyAll(DataDirectory from, Path temporary, BackupFormat.Content content) throws IOException {
@@ -213,7 +224,8 @@ public final class BackupRestore {
     }
 
     /** Moves the files into the target. */
- void finish() throws IOException { place.finish();
+    void finish() throws IOException {
+        place.finish();
     }
 
     private BackupFormat.Content content(Path root) throws IOException {
@@ -276,9 +288,9 @@ public final class BackupRestore {
     }
 
     /** Reads the checkpoint of a copy. */
- static Checkpoint checkpoint(FileSystem fileSystem, Path root) throws IOException {
+    static Checkpoint checkpoint(FileSystem fileSystem, Path root) throws IOException {
         Path path = root.resolve(BackupFormat.CHECKPOINT_NAME);
-        
+
         if (!fileSystem.exists(path)) {
             throw new BackupRefusedException(root + " has lost its checkpoint: the file CHECKPOINT is missing");
         }

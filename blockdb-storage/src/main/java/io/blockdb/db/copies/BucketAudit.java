@@ -70,7 +70,7 @@ public final class BucketAudit implements BucketScanner.Sink {
         this.salvage = salvage;
         this.progress = progress;
         new BucketMark(objects).read();
- this.catalog = new PackCatalog(objects);
+        this.catalog = new PackCatalog(objects);
         findNewest();
     }
 
@@ -127,9 +127,9 @@ public final class BucketAudit implements BucketScanner.Sink {
             aimAt(Objects.requireNonNull(newest));
             scan(0, true);
             requireNoDamage();
- BucketReport report = prove(true, objects.oldValues());
- damage.addAll(BucketFiles.read(objects, report.ledgers(), (name, content) -> {}));
- requireNoDamage();
+            BucketReport report = prove(true, objects.oldValues());
+            damage.addAll(BucketFiles.read(objects, report.ledgers(), (name, content) -> {}));
+            requireNoDamage();
             objects.requireNoCopyOfValues();
             return report;
         } catch (CorruptionException e) {
@@ -137,9 +137,14 @@ public final class BucketAudit implements BucketScanner.Sink {
         }
     }
 
-    private void requireNoDamage() throws CorruptionException { if (!damage.isEmpty()) { throw damage.get(0); } objects.requireNoneHidden(); }
+    private void requireNoDamage() throws CorruptionException {
+        if (!damage.isEmpty()) {
+            throw damage.get(0);
+        }
+        objects.requireNoneHidden();
+    }
 
- /** Finds the last point that can be proved. One ledger without trusted keys can end at any block. */
+    /** Finds the last point that can be proved. One ledger without trusted keys can end at any block. */
     Point lastProved(Predicate<List<End>> early) throws IOException {
         earlyEnough = early;
         scan(0, true);

@@ -67,8 +67,10 @@ final class BucketCipher {
         random.nextBytes(salt);
         // The kind stays in front. So an older release sees a newer format, and no damage that it would repair.
         ByteBuffer out = ByteBuffer.allocate(plain.length + OVERHEAD).put(plain.length == 0 ? 0 : plain[0]);
-        byte[] object =
-                out.put((byte) VERSION).put(HexFormat.of().parseHex(id)).put(salt).array();
+        byte[] object = out.put((byte) VERSION)
+                .put(HexFormat.of().parseHex(id))
+                .put(salt)
+                .array();
         try {
             cipher(Cipher.ENCRYPT_MODE, Objects.requireNonNull(keys.derive(id, salt)), object, name, part)
                     .doFinal(plain, 0, plain.length, object, HEAD_LENGTH);

@@ -36,7 +36,7 @@ final class BucketCleaner {
     private final BucketObjects objects;
     private final PackStore packs;
     private final BucketPolicy policy;
- private final ObjectAges ages;
+    private final ObjectAges ages;
     private final Countdown pause;
     private final Countdown packsPause;
 
@@ -57,7 +57,7 @@ final class BucketCleaner {
         this.objects = objects;
         this.packs = packs;
         this.policy = policy;
- this.ages = new ObjectAges(objects, policy);
+        this.ages = new ObjectAges(objects, policy);
         this.pause = new Countdown(policy.clock());
         this.packsPause = new Countdown(policy.clock());
         this.refusedPause = new Countdown(policy.clock());
@@ -153,7 +153,11 @@ final class BucketCleaner {
         List<PackRange> live = packs.catalog().live();
         for (int i = live.size() - 1; i >= 0; i--) {
             PackHeader header = packs.bounds(live.get(i));
-            if (header != null && ages.isOlder(packs.catalog().name(live.get(i).blocks()), End.time(header.end().ends()), BucketPolicy.STEP_LIFE)) {
+            if (header != null
+                    && ages.isOlder(
+                            packs.catalog().name(live.get(i).blocks()),
+                            End.time(header.end().ends()),
+                            BucketPolicy.STEP_LIFE)) {
                 return header.end();
             }
         }

@@ -38,10 +38,10 @@ final class BucketEraser {
     private final Countdown collecting;
     private final Countdown archivePause;
 
- /** The packs that may still have values of earlier batches, with the bucket's refusal to read them. */
- private final Map<PackRange, String> archived = new ConcurrentHashMap<>();
+    /** The packs that may still have values of earlier batches, with the bucket's refusal to read them. */
+    private final Map<PackRange, String> archived = new ConcurrentHashMap<>();
 
- private final Set<PackRange> done = new HashSet<>();
+    private final Set<PackRange> done = new HashSet<>();
     private BucketWriter.@Nullable ErasureBatch batch;
 
     BucketEraser(BucketObjects objects, BucketWriter writer, PackStore packs, InstantSource clock) {
@@ -49,10 +49,14 @@ final class BucketEraser {
         this.writer = writer;
         this.packs = packs;
         this.collecting = new Countdown(clock);
- this.archivePause = new Countdown(clock); }
+        this.archivePause = new Countdown(clock);
+    }
 
- /** One refusal to read an archived pack, or null. Any thread may ask. */
- @Nullable String archived() { return archived.values().stream().findFirst().orElse(null); }
+    /** One refusal to read an archived pack, or null. Any thread may ask. */
+    @Nullable
+    String archived() {
+        return archived.values().stream().findFirst().orElse(null);
+    }
 
     /** As {@link BucketMaintenance#erase}. */
     boolean eraseSome(boolean hurry) throws IOException {
@@ -60,18 +64,31 @@ final class BucketEraser {
             return false;
         }
         boolean retry = archived.isEmpty() || archivePause.hasEnded();
- BucketWriter.ErasureBatch next = writer.erasureBatch(retry);
+        BucketWriter.ErasureBatch next = writer.erasureBatch(retry);
         if (next == null) {
             return false;
         }
         if (!next.equals(batch)) {
             batch = next;
             done.clear();
- if (retry) { archivePause.start(COLLECTING); } else { done.addAll(archived.keySet()); } }
+            if (retry) {
+                archivePause.start(COLLECTING);
+            } else {
+                done.addAll(archived.keySet());
+            }
+        }
         for (PackRange range : affected(next.shards())) {
             if (!done.contains(range)) {
-                try { eraseInPack(range, next.shards()); archived.remove(range); } catch (Bucket.RefusedException refused) { if (!refused.isArchived()) { throw refused; } archived.put(range, String.valueOf(refused.getMessage())); }
- done.add(range);
+                try {
+                    eraseInPack(range, next.shards());
+                    archived.remove(range);
+                } catch (Bucket.RefusedException refused) {
+                    if (!refused.isArchived()) {
+                        throw refused;
+                    }
+                    archived.put(range, String.valueOf(refused.getMessage()));
+                }
+                done.add(range);
                 return true;
             }
         }
@@ -94,7 +111,7 @@ final class BucketEraser {
         Set<PackRange> affected = new LinkedHashSet<>(catalog.all());
         catalog.live().forEach(affected::remove);
         affected.removeIf(replaced -> !catalog.exists(replaced.values()));
- affected.addAll(archived.keySet());
+        affected.addAll(archived.keySet());
         for (int i = 0; i < erased.size(); i++) {
             int shard = i;
             affected.addAll(packs.having(erased.get(shard), boundary -> boundary.entries(shard)));
@@ -112,9 +129,11 @@ final class BucketEraser {
         PackValues values;
         try {
             values = packs.catalog().values(range);
- // The batches that it has missed are forgotten, so it is compared with the ledgers.
- if (archived.containsKey(range) && !packs.checkValues(range, values)) { throw new CorruptionException(range.values(), 0, 0, "it does not have the values of its pack"); }
- } catch (CorruptionException damage) {
+            // The batches that it has missed are forgotten, so it is compared with the ledgers.
+            if (archived.containsKey(range) && !packs.checkValues(range, values)) {
+                throw new CorruptionException(range.values(), 0, 0, "it does not have the values of its pack");
+            }
+        } catch (CorruptionException damage) {
             packs.reportDamage(range.values(), damage);
             deleteUpTo(packs.catalog().name(range.values()));
             packs.list(); // Another writer may have merged it.

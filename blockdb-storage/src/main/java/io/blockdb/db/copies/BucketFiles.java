@@ -38,7 +38,8 @@ final class BucketFiles {
     }
 
     /** Hands over the intact files that belong to some ledgers, and returns what is missing or damaged. */
-    static List<CorruptionException> read(BucketObjects objects, List<RestoreReport> ledgers, Sink sink) throws IOException {
+    static List<CorruptionException> read(BucketObjects objects, List<RestoreReport> ledgers, Sink sink)
+            throws IOException {
         while (true) {
             BucketFiles files = new BucketFiles(objects, ledgers, sink);
             BucketNote note = files.note(BucketNote.INVENTORY);
@@ -76,13 +77,15 @@ final class BucketFiles {
             names.addAll(listed.below(prefix));
             for (String name : names) {
                 try {
-                    for (Map.Entry<String, byte[]> stamp : stampsIn(name, listed, found).entrySet()) {
+                    for (Map.Entry<String, byte[]> stamp :
+                            stampsIn(name, listed, found).entrySet()) {
                         if (isWanted(stamp.getKey()) && found.add(stamp.getKey())) {
                             sink.put(stamp.getKey(), stamp.getValue());
                         }
                     }
                 } catch (CorruptionException e) {
-                    damage.add(e.toldAs(e.reason() + ". A server that has the stamps uploads them again. If this one" + " stays, delete " + BucketNote.INVENTORY + " to accept the loss"));
+                    damage.add(e.toldAs(e.reason() + ". A server that has the stamps uploads them again. If this one"
+                            + " stays, delete " + BucketNote.INVENTORY + " to accept the loss"));
                 }
             }
         }
@@ -98,16 +101,19 @@ final class BucketFiles {
         if (!bundle && (found.contains(name) || !isWanted(name))) {
             return Map.of();
         }
-        BucketObjects.Parser<Map<String, byte[]>> parser = bundle ? BucketStamps::parseBundle : (same, stamp) -> {
-            if (!listed.accepts(name, stamp)) {
-                throw TimeStampCopier.damaged(name);
-            }
-            return Map.of(name, stamp);
-        };
+        BucketObjects.Parser<Map<String, byte[]>> parser = bundle
+                ? BucketStamps::parseBundle
+                : (same, stamp) -> {
+                    if (!listed.accepts(name, stamp)) {
+                        throw TimeStampCopier.damaged(name);
+                    }
+                    return Map.of(name, stamp);
+                };
         if (listed.has(name) || listed.items().isEmpty()) {
             return objects.load(name, BucketFormat.LENGTH_MAX, parser);
         }
-        Map<String, byte[]> intact = BucketObjects.ifIntact(() -> parser.parse(name, objects.read(name, null, BucketFormat.LENGTH_MAX)));
+        Map<String, byte[]> intact =
+                BucketObjects.ifIntact(() -> parser.parse(name, objects.read(name, null, BucketFormat.LENGTH_MAX)));
         return intact == null ? Map.of() : intact;
     }
 }

@@ -42,8 +42,8 @@ public final class BucketMaintenance {
     private final BucketScrubber scrubber;
     private final BucketStamps stamps;
     private final LockWatch watch;
- private final LockRenewer locks;
- private final InstantSource clock;
+    private final LockRenewer locks;
+    private final InstantSource clock;
     private final Countdown filesPause;
     private final Countdown testPause;
     private final Countdown membersPause;
@@ -53,7 +53,7 @@ public final class BucketMaintenance {
     private volatile @Nullable String olderMember;
 
     /** The list of members that the bucket is known to have; null if that must be read. */
- private volatile @Nullable String members;
+    private volatile @Nullable String members;
 
     private boolean valuesReplaced;
     private boolean stampsDue;
@@ -70,8 +70,8 @@ public final class BucketMaintenance {
         this.scrubber = new BucketScrubber(objects, writer, packs, policy.clock());
         this.stamps = new BucketStamps(objects, writer, policy);
         this.watch = new LockWatch(objects, packs, stamps, policy);
- this.locks = new LockRenewer(objects, writer, packs, stamps, policy, watch);
- this.clock = policy.clock();
+        this.locks = new LockRenewer(objects, writer, packs, stamps, policy, watch);
+        this.clock = policy.clock();
         this.filesPause = new Countdown(policy.clock());
         this.testPause = new Countdown(policy.clock());
         this.membersPause = new Countdown(policy.clock());
@@ -106,8 +106,8 @@ public final class BucketMaintenance {
         if (scrubber.beginRound()) {
             stamps.forget();
             members = null;
- new BucketMark(objects).repair();
- valuesReplaced = true;
+            new BucketMark(objects).repair();
+            valuesReplaced = true;
             stampsDue = true;
         }
         if (filesPause.hasEnded()) {
@@ -184,8 +184,9 @@ public final class BucketMaintenance {
         String own = file == null ? "" : new String(file, UTF_8);
         if (!own.equals(members)) {
             BucketNote.read(objects, BucketNote.MEMBERS).update(objects, own);
-members = own; }
- stamps.copy(dataDirectory);
+            members = own;
+        }
+        stamps.copy(dataDirectory);
     }
 
     /** An object that is lost or damaged and not yet written again, or null. */
@@ -195,18 +196,29 @@ members = own; }
     }
 
     /** The earliest end of a lock that a restore needs, as the bucket states it: the epoch for none, null if unknown. */
- public @Nullable Instant lockedUntil() { Map.Entry<String, Instant> first = watch.earliest(); return first == null ? null : first.getValue(); }
+    public @Nullable Instant lockedUntil() {
+        Map.Entry<String, Instant> first = watch.earliest();
+        return first == null ? null : first.getValue();
+    }
 
- /** Names an object that a restore needs and that can be deleted although locks are asked for; or null. */
- public @Nullable String unlocked() { Map.Entry<String, Instant> first = watch.earliest();
- return first == null || first.getValue().isAfter(clock.instant()) ? null
- : objects.url() + "/" + first.getKey() + " can be deleted: " + (first.getValue().equals(Instant.EPOCH) ? "the bucket states no lock" : "its lock has ended at " + first.getValue())
- + ". Allow s3:PutObjectRetention and s3:GetObjectRetention, and check the clock"; }
+    /** Names an object that a restore needs and that can be deleted although locks are asked for; or null. */
+    public @Nullable String unlocked() {
+        Map.Entry<String, Instant> first = watch.earliest();
+        return first == null || first.getValue().isAfter(clock.instant())
+                ? null
+                : objects.url() + "/" + first.getKey() + " can be deleted: "
+                        + (first.getValue().equals(Instant.EPOCH)
+                                ? "the bucket states no lock"
+                                : "its lock has ended at " + first.getValue())
+                        + ". Allow s3:PutObjectRetention and s3:GetObjectRetention, and check the clock";
+    }
 
- /** Names an archived object that may still have an erased value, or null. */
- public @Nullable String archived() { return writer.erasuresLeft() == 0 ? null : eraser.archived(); }
+    /** Names an archived object that may still have an erased value, or null. */
+    public @Nullable String archived() {
+        return writer.erasuresLeft() == 0 ? null : eraser.archived();
+    }
 
- /** Why the bucket would not be accepted for a new backup, or null. */
+    /** Why the bucket would not be accepted for a new backup, or null. */
     public @Nullable String unfit() {
         return unfit;
     }

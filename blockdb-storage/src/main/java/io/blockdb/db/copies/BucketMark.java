@@ -2,7 +2,6 @@ package io.blockdb.db.copies;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.base.CorruptionException;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.BackupRefusedException;
 import java.io.IOException;
@@ -46,9 +45,11 @@ record BucketMark(BucketObjects objects) {
         }
     }
 
-    boolean isRightOrMissing() throws IOException { return says(expected()) || !objects.names(NAME, "", 1).contains(NAME); }
+    boolean isRightOrMissing() throws IOException {
+        return says(expected()) || !objects.names(NAME, "", 1).contains(NAME);
+    }
 
-/** Claims an empty bucket, and tests that it refuses a second write. Two writers rely on that. */
+    /** Claims an empty bucket, and tests that it refuses a second write. Two writers rely on that. */
     void claim() throws IOException {
         Bucket bucket = objects.bucket();
         List<String> other = objects.isBackup() ? List.of() : bucket.list("", "", 1);

@@ -15,28 +15,29 @@ import org.jspecify.annotations.Nullable;
  * @param text empty if there is none, or if it is damaged
  * @param damaged the name of its object if that cannot be read, else null
  */
-record BucketNote(String prefix, long number, String text, @Nullable String damaged) {
+record BucketNote(
+        String prefix, long number, String text, @Nullable String damaged) {
     static final String WRITER = BucketObjects.VALUES + "writer/";
     static final String MEMBERS = BucketObjects.VALUES + "members/";
 
     static final String INVENTORY = BucketObjects.VALUES + "inventory/";
 
- private static final int KIND = 'N';
+    private static final int KIND = 'N';
     private static final int LENGTH_MAX = 16 << 20;
 
     static BucketNote read(BucketObjects objects, String prefix) throws IOException {
         for (List<String> first = objects.storedNames(prefix, "", 1); !first.isEmpty(); ) {
             String newest = first.get(0);
-            String text = BucketObjects.ifIntact(() -> objects.load(
-                    newest,
-                    LENGTH_MAX,
-                    BucketNote::decode));
+            String text = BucketObjects.ifIntact(() -> objects.load(newest, LENGTH_MAX, BucketNote::decode));
             if (text == null) {
                 first = objects.storedNames(prefix, "", 1); // Its writer may have replaced it.
             }
             if (first.contains(newest)) {
                 return new BucketNote(
-                        prefix, BucketObjects.reversed(BucketObjects.number(newest)), text == null ? "" : text, text == null ? newest : null);
+                        prefix,
+                        BucketObjects.reversed(BucketObjects.number(newest)),
+                        text == null ? "" : text,
+                        text == null ? newest : null);
             }
         }
         return new BucketNote(prefix, -1, "", null);
@@ -50,11 +51,20 @@ record BucketNote(String prefix, long number, String text, @Nullable String dama
         objects.bucket().deleteVersions(objects.readableVersions(prefix, name, BucketObjects.PAGE));
     }
 
-/** Writes the next note unless this one is intact and has the text. Returns the newest. */
- BucketNote update(BucketObjects objects, String newText) throws IOException { if (damaged == null && text.equals(newText)) { return this; }
- replace(objects, newText); return new BucketNote(prefix, number + 1, newText, null); }
+    /** Writes the next note unless this one is intact and has the text. Returns the newest. */
+    BucketNote update(BucketObjects objects, String newText) throws IOException {
+        if (damaged == null && text.equals(newText)) {
+            return this;
+        }
+        replace(objects, newText);
+        return new BucketNote(prefix, number + 1, newText, null);
+    }
 
- static byte[] encode(String text) { return BucketFormat.seal(KIND, BucketFormat.PACKED, new ByteWriter(128).text(text)); }
+    static byte[] encode(String text) {
+        return BucketFormat.seal(KIND, BucketFormat.PACKED, new ByteWriter(128).text(text));
+    }
 
- static String decode(String name, byte[] object) throws IOException { return BucketFormat.open(name, KIND, object, LENGTH_MAX).text(); }
+    static String decode(String name, byte[] object) throws IOException {
+        return BucketFormat.open(name, KIND, object, LENGTH_MAX).text();
+    }
 }

@@ -1,7 +1,6 @@
 package io.blockdb.db.copies;
 
 import static io.blockdb.db.copies.BucketFormat.LENGTH_MAX;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.bucket.Bucket;
@@ -49,7 +48,6 @@ public final class BucketObjects {
     static final String VALUES = "values/";
     static final int PAGE = 1000;
 
-    
     private static final Pattern NUMBERED =
             Pattern.compile("[a-z]+/(?:\\w+/)?([0-9]{7}(?:/[0-9]{3}){3})(?:-[0-9]{9})?");
 
@@ -93,12 +91,13 @@ public final class BucketObjects {
     }
 
     private BucketObjects(Bucket bucket, BackupEncryption keys, @Nullable RequestRetry retry) {
- this.bucket = bucket;
- this.cipher = new BucketCipher(keys, bucket.url());
+        this.bucket = bucket;
+        this.cipher = new BucketCipher(keys, bucket.url());
         this.retry = retry;
     }
 
-    public static BucketObjects forWriting(Bucket bucket, BackupEncryption keys) { return new BucketObjects(bucket, keys, null);
+    public static BucketObjects forWriting(Bucket bucket, BackupEncryption keys) {
+        return new BucketObjects(bucket, keys, null);
     }
 
     /**
@@ -106,16 +105,19 @@ public final class BucketObjects {
      *
      * @param notes gets a message when it begins to wait
      */
-    public static BucketObjects forReading(Bucket bucket, BackupEncryption keys, Consumer<String> notes) { return new BucketObjects(bucket, keys, new RequestRetry(notes));
+    public static BucketObjects forReading(Bucket bucket, BackupEncryption keys, Consumer<String> notes) {
+        return new BucketObjects(bucket, keys, new RequestRetry(notes));
     }
 
     Bucket bucket() {
         return bucket;
     }
 
-    BucketCipher cipher() { return cipher; }
+    BucketCipher cipher() {
+        return cipher;
+    }
 
- String url() {
+    String url() {
         return bucket.url();
     }
 
@@ -290,9 +292,18 @@ public final class BucketObjects {
     }
 
     /** Reads an object, or returns null if it is in an archive class. */
- static <T> @Nullable T ifOnline(Request<@Nullable T> read) throws IOException { try { return read.send(); } catch (Bucket.RefusedException refused) { if (!refused.isArchived()) { throw refused; } return null; } }
+    static <T> @Nullable T ifOnline(Request<@Nullable T> read) throws IOException {
+        try {
+            return read.send();
+        } catch (Bucket.RefusedException refused) {
+            if (!refused.isArchived()) {
+                throw refused;
+            }
+            return null;
+        }
+    }
 
- /** @throws CorruptionException if the object is missing, damaged or longer than the limit */
+    /** @throws CorruptionException if the object is missing, damaged or longer than the limit */
     <T> T load(String name, int limit, Parser<T> parser) throws IOException {
         return load(name, (same, version) -> parser.parse(name, read(name, version, limit)));
     }
@@ -312,19 +323,30 @@ public final class BucketObjects {
         }
     }
 
-    private <T> @Nullable T loadHidden(CorruptionException damage, Version version, Loader<T> loader) throws IOException {
- try { return ifIntact(() -> loader.load(version.name(), version.id())); }
- catch (Bucket.RefusedException refused) {
- if (!refused.isDenied()) { throw refused; }
- throw new Bucket.RefusedException(url() + "/" + version.name() + " is hidden by a delete marker, or was overwritten (" + damage.reason() + "). Its version " + version.id()
- + " still exists. Allow s3:GetObjectVersion, or delete what hides it. " + refused.getMessage(), true); } }
+    private <T> @Nullable T loadHidden(CorruptionException damage, Version version, Loader<T> loader)
+            throws IOException {
+        try {
+            return ifIntact(() -> loader.load(version.name(), version.id()));
+        } catch (Bucket.RefusedException refused) {
+            if (!refused.isDenied()) {
+                throw refused;
+            }
+            throw new Bucket.RefusedException(
+                    url() + "/" + version.name() + " is hidden by a delete marker, or was overwritten ("
+                            + damage.reason() + "). Its version " + version.id()
+                            + " still exists. Allow s3:GetObjectVersion, or delete what hides it. "
+                            + refused.getMessage(),
+                    true);
+        }
+    }
 
- /** Reads one version, and looks for no other. */
- byte[] read(String name, @Nullable String version, int limit) throws IOException {
- return cipher.decrypt(name, 0, readStored(name, version, limit)); }
+    /** Reads one version, and looks for no other. */
+    byte[] read(String name, @Nullable String version, int limit) throws IOException {
+        return cipher.decrypt(name, 0, readStored(name, version, limit));
+    }
 
- /** Reads an object without decrypting it. */
- byte[] readStored(String name, @Nullable String version, int limit) throws IOException {
+    /** Reads an object without decrypting it. */
+    byte[] readStored(String name, @Nullable String version, int limit) throws IOException {
         byte[] object = fetch(name, version, 0, () -> Optional.ofNullable(bucket.read(name, version, limit)))
                 .bytes();
         if (object == null) {
@@ -428,7 +450,10 @@ public final class BucketObjects {
     }
 
     /** The number of the newest point that exists, also a hidden one; or -1. A reader would take that for the newest. */
- long lastPoint() throws IOException { List<String> first = storedNames(POINTS, "", 1); return first.isEmpty() ? -1 : reversed(number(first.get(0))); }
+    long lastPoint() throws IOException {
+        List<String> first = storedNames(POINTS, "", 1);
+        return first.isEmpty() ? -1 : reversed(number(first.get(0)));
+    }
 
     private long lastPointBelow(long end) throws IOException {
         List<String> first = names(POINTS, end > FIRST_POINT ? "" : pointName(end), 1);
@@ -514,17 +539,23 @@ public final class BucketObjects {
 
     /** @throws IOException also if another writer was first */
     void put(String name, byte[] object, @Nullable Instant lockedUntil) throws IOException {
- store(name, cipher.encrypt(name, 0, object), lockedUntil); }
+        store(name, cipher.encrypt(name, 0, object), lockedUntil);
+    }
 
- /** Joins the parts of a pack, and empties their list to free the memory. Otherwise as {@link #put}. */
- void putPack(String name, List<byte[]> parts, @Nullable Instant lockedUntil) throws IOException {
- for (int i = 0; i < parts.size(); i++) { parts.set(i, cipher.encrypt(name, i, parts.get(i))); }
- ByteBuffer object = ByteBuffer.allocate(parts.stream().mapToInt(part -> Integer.BYTES + part.length).sum());
- parts.forEach(part -> object.putInt(part.length).put(part));
- parts.clear();
- store(name, object.array(), lockedUntil); }
+    /** Joins the parts of a pack, and empties their list to free the memory. Otherwise as {@link #put}. */
+    void putPack(String name, List<byte[]> parts, @Nullable Instant lockedUntil) throws IOException {
+        for (int i = 0; i < parts.size(); i++) {
+            parts.set(i, cipher.encrypt(name, i, parts.get(i)));
+        }
+        ByteBuffer object = ByteBuffer.allocate(
+                parts.stream().mapToInt(part -> Integer.BYTES + part.length).sum());
+        parts.forEach(part -> object.putInt(part.length).put(part));
+        parts.clear();
+        store(name, object.array(), lockedUntil);
+    }
 
- private void store(String name, byte[] object, @Nullable Instant lockedUntil) throws IOException { if (!bucket.put(name, object, lockedUntil)) {
+    private void store(String name, byte[] object, @Nullable Instant lockedUntil) throws IOException {
+        if (!bucket.put(name, object, lockedUntil)) {
             throw new IOException("another server has written " + url() + "/" + name + " first");
         }
     }
@@ -548,9 +579,12 @@ public final class BucketObjects {
     }
 
     /** As {@link #putValues}, for those of a pack. */
- void putPackValues(String name, List<byte[]> parts) throws IOException { putPack(name, parts, null); deleteOlder(stem(name)); }
+    void putPackValues(String name, List<byte[]> parts) throws IOException {
+        putPack(name, parts, null);
+        deleteOlder(stem(name));
+    }
 
- /** Deletes all but the current version of the highest generation. */
+    /** Deletes all but the current version of the highest generation. */
     void deleteOlder(String stem) throws IOException {
         List<Version> all = versions(stem);
         String newest = all.stream()

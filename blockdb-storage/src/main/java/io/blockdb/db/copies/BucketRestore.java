@@ -141,9 +141,13 @@ public final class BucketRestore implements BucketAudit.Receiver {
     /** Returns null if it must be repeated with an earlier end. */
     private @Nullable RestoreResult attempt(long first, CopyProgress progress) throws IOException {
         BucketAudit audit = new BucketAudit(objects, request.trusted(), isSalvage(), progress);
- Point proved = null;
- if (!isStrict()) { target.create(); proved = audit.lastProved(this::canEnd); audit = new BucketAudit(objects, request.trusted(), isSalvage(), progress); }
-Point goal = proved != null ? proved : Objects.requireNonNull(audit.newest());
+        Point proved = null;
+        if (!isStrict()) {
+            target.create();
+            proved = audit.lastProved(this::canEnd);
+            audit = new BucketAudit(objects, request.trusted(), isSalvage(), progress);
+        }
+        Point goal = proved != null ? proved : Objects.requireNonNull(audit.newest());
         Point cut = cutAt(audit.catalog(), goal);
         prepare(first, goal.shards().size());
         try (LossReport lost = new LossReport(fileSystem, temporary)) {
@@ -155,7 +159,8 @@ Point goal = proved != null ? proved : Objects.requireNonNull(audit.newest());
                 }
             }
             List<CorruptionException> damage = new ArrayList<>(audit.damage());
-            damage.addAll(BucketFiles.read(objects, report.ledgers(), Buckets.directory(options.environment(), temporary)::put));
+            damage.addAll(BucketFiles.read(
+                    objects, report.ledgers(), Buckets.directory(options.environment(), temporary)::put));
             for (CorruptionException object : damage) {
                 lost.object(object);
             }
@@ -168,7 +173,9 @@ Point goal = proved != null ? proved : Objects.requireNonNull(audit.newest());
                 .allMatch(limit -> ends.get(limit.getKey()).entries() <= limit.getValue());
     }
 
-    private void prepare(long first, int shards) throws IOException { target.create(); DataDirectory.unmarkAsPast(fileSystem, temporary);
+    private void prepare(long first, int shards) throws IOException {
+        target.create();
+        DataDirectory.unmarkAsPast(fileSystem, temporary);
         delete(RestoreResult.LOST);
         delete(MemberList.FILE_NAME);
         if (first == 0) {

@@ -91,8 +91,11 @@ final class BucketScrubber {
         if (!unread.isEmpty()) {
             PackRange range = unread.iterator().next();
             // If it cannot be read, the others come before the next attempt.
- unread.remove(range); unread.add(range);
- if (packs.catalog().live().contains(range)) { packs.check(range); }
+            unread.remove(range);
+            unread.add(range);
+            if (packs.catalog().live().contains(range)) {
+                packs.check(range);
+            }
             unread.remove(range);
             return true;
         }

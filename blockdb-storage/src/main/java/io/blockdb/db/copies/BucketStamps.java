@@ -4,13 +4,9 @@ import static io.blockdb.db.copies.BucketFormat.LENGTH_MAX;
 
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
-import io.blockdb.base.CorruptionException;
 import io.blockdb.bucket.Bucket;
-import io.blockdb.db.RestoreReport;
 import io.blockdb.db.format.MemberList;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -23,8 +19,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +33,8 @@ final class BucketStamps {
     private static final int BUNDLE_STAMPS = 500;
     private static final int BUNDLE_BYTES = 4 << 20;
 
- /** Stands for the size of a lost bundle, so that new stamps never make up for it. */
- private static final long LOST = 9_999_999_999L;
+    /** Stands for the size of a lost bundle, so that new stamps never make up for it. */
+    private static final long LOST = 9_999_999_999L;
 
     private final BucketObjects objects;
     private final BucketWriter writer;
@@ -61,7 +55,7 @@ final class BucketStamps {
 
     private BucketNote note = new BucketNote(BucketNote.INVENTORY, -1, "", null);
 
-private final Set<String> bundled = new HashSet<>();
+    private final Set<String> bundled = new HashSet<>();
     private boolean listed;
 
     BucketStamps(BucketObjects objects, BucketWriter writer, BucketPolicy policy) {
@@ -89,7 +83,8 @@ private final Set<String> bundled = new HashSet<>();
         bundles.keySet().retainAll(names);
         for (String name : names) {
             if (!bundles.containsKey(name)) {
-                Map<String, byte[]> stamps = BucketObjects.ifIntact(() -> readBundle(name)); bundles.put(name, stamps == null ? Set.of() : Set.copyOf(stamps.keySet()));
+                Map<String, byte[]> stamps = BucketObjects.ifIntact(() -> readBundle(name));
+                bundles.put(name, stamps == null ? Set.of() : Set.copyOf(stamps.keySet()));
             }
         }
         bundled.clear();
@@ -97,8 +92,8 @@ private final Set<String> bundled = new HashSet<>();
         loose.clear();
         loose.addAll(TimeStampCopier.names(objects.bucket()));
         loose.removeIf(bundled::contains);
- intact.keySet().retainAll(loose);
- note = BucketNote.read(objects, BucketNote.INVENTORY);
+        intact.keySet().retainAll(loose);
+        note = BucketNote.read(objects, BucketNote.INVENTORY);
         listed = true;
     }
 
@@ -109,19 +104,26 @@ private final Set<String> bundled = new HashSet<>();
 
     synchronized List<String> bundleNames() throws IOException {
         list();
-        return bundles.keySet().stream().filter(name -> !Objects.requireNonNull(bundles.get(name)).isEmpty()).toList();
+        return bundles.keySet().stream()
+                .filter(name -> !Objects.requireNonNull(bundles.get(name)).isEmpty())
+                .toList();
     }
-
 
     /** Copies the stamps of a data directory that the bucket lacks, and brings the inventory up to date. */
     synchronized void copy(Bucket directory) throws IOException {
         list();
         Inventory before = Inventory.parse(note.text());
         for (String name : TimeStampCopier.names(directory)) {
-            byte[] stamp = loose.contains(name) || bundled.contains(name) ? null : directory.get(name, TimeStampCopier.LENGTH_MAX);
+            byte[] stamp = loose.contains(name) || bundled.contains(name)
+                    ? null
+                    : directory.get(name, TimeStampCopier.LENGTH_MAX);
             if (stamp != null && (!before.has(name) || isSound(name, stamp, before))) {
                 // If another member was first, its stamp stays.
-                if (objects.bucket().put(name, objects.cipher().encrypt(name, 0, stamp), writer.lockedUntil(policy.packLock(true)))) {
+                if (objects.bucket()
+                        .put(
+                                name,
+                                objects.cipher().encrypt(name, 0, stamp),
+                                writer.lockedUntil(policy.packLock(true)))) {
                     intact.put(name, Inventory.checksum(stamp));
                 }
                 loose.add(name);
@@ -158,7 +160,9 @@ private final Set<String> bundled = new HashSet<>();
         now.items().entrySet().removeIf(item -> item.getKey().startsWith(BUNDLES) && item.getValue() == 0);
         boolean fewer = bundled.size() + intact.size() + replaceable.size() < before.stamps();
         before.items().forEach((name, number) -> {
-            if (name.startsWith(BUNDLES) ? fewer : name.startsWith(TimeStampCopier.ANCHORS) && !bundled.contains(name)) {
+            if (name.startsWith(BUNDLES)
+                    ? fewer
+                    : name.startsWith(TimeStampCopier.ANCHORS) && !bundled.contains(name)) {
                 now.items().putIfAbsent(name, name.startsWith(BUNDLES) ? LOST : number);
             }
         });
@@ -189,7 +193,8 @@ private final Set<String> bundled = new HashSet<>();
         for (Iterator<String> names = loose.iterator(); names.hasNext() && out.size() < BUNDLE_BYTES; ) {
             String name = names.next();
             byte[] own = directory.get(name, TimeStampCopier.LENGTH_MAX);
-            byte[] stamp = own != null && (replaceable.contains(name) || known.accepts(name, own)) ? own : readLoose(name);
+            byte[] stamp =
+                    own != null && (replaceable.contains(name) || known.accepts(name, own)) ? own : readLoose(name);
             if (stamp != null && (replaceable.contains(name) || (known.has(name) && known.accepts(name, stamp)))) {
                 out.text(name).sized(stamp);
             } else {
@@ -198,8 +203,8 @@ private final Set<String> bundled = new HashSet<>();
         }
         writer.preparePack();
         SortedSet<String> taken = new TreeSet<>(bundles.keySet());
- taken.addAll(Inventory.parse(note.text()).below(BUNDLES));
- String name = BUNDLES + BucketObjects.path(taken.isEmpty() ? 0 : BucketObjects.number(taken.last()) + 1);
+        taken.addAll(Inventory.parse(note.text()).below(BUNDLES));
+        String name = BUNDLES + BucketObjects.path(taken.isEmpty() ? 0 : BucketObjects.number(taken.last()) + 1);
         objects.put(name, BucketFormat.seal(KIND, BucketFormat.PACKED, out), policy.until(policy.lock()));
         bundles.put(name, Set.copyOf(readBundle(name).keySet()));
         return true;

@@ -80,7 +80,7 @@ public final class BucketWriter {
 
     private List<BucketErasures> erasures = List.of();
     private @Nullable ErasureBatch batch;
- private long postponed;
+    private long postponed;
 
     /** The number of steps whose erasures have reached the bucket, and the number of their entries. */
     private long erasedSteps;
@@ -250,13 +250,14 @@ public final class BucketWriter {
     // ---- Erasures
 
     /**
- * The erasures to carry out, or null. It is the same batch until it is finished, or the writer has started again.
- *
- * @param retry whether postponed erasures alone are reason enough for a batch
- */
- synchronized @Nullable ErasureBatch erasureBatch(boolean retry) {
+     * The erasures to carry out, or null. It is the same batch until it is finished, or the writer has started again.
+     *
+     * @param retry whether postponed erasures alone are reason enough for a batch
+     */
+    synchronized @Nullable ErasureBatch erasureBatch(boolean retry) {
         Point newest = newest();
-        if (newest != null && batch == null && newest.steps() == steps && erasuresLeft > (retry ? 0 : postponed)) { postponed = 0;
+        if (newest != null && batch == null && newest.steps() == steps && erasuresLeft > (retry ? 0 : postponed)) {
+            postponed = 0;
             batch = new ErasureBatch(
                     newest, erasures.stream().map(shard -> shard.kept().drain()).toList(), erasuresLeft);
         }
@@ -264,7 +265,11 @@ public final class BucketWriter {
     }
 
     /** @param complete false if some objects may still have its values. They then count until a batch is complete */
- synchronized void finish(ErasureBatch done, boolean complete) throws IOException { if (done.equals(batch) && !complete) { batch = null; postponed = done.size; } else if (done.equals(batch)) {
+    synchronized void finish(ErasureBatch done, boolean complete) throws IOException {
+        if (done.equals(batch) && !complete) {
+            batch = null;
+            postponed = done.size;
+        } else if (done.equals(batch)) {
             batch = null;
             erasedSteps = done.point.steps();
             erasedEntries = done.point.ends().stream().map(End::entries).toList();
@@ -353,9 +358,12 @@ public final class BucketWriter {
     }
 
     /** As {@code ContinuousBackup.requireKey}. */
- public void requireKey() throws IOException { new BucketMark(objects).requireKey(); objects.intactPointBelow(Long.MAX_VALUE); }
+    public void requireKey() throws IOException {
+        new BucketMark(objects).requireKey();
+        objects.intactPointBelow(Long.MAX_VALUE);
+    }
 
- /** As {@code ContinuousBackup.follow}. */
+    /** As {@code ContinuousBackup.follow}. */
     public void follow() throws IOException {
         Point newest = objects.intactPointBelow(Long.MAX_VALUE);
         if (newest != null) {
@@ -369,9 +377,10 @@ public final class BucketWriter {
         sure = false;
         Point known = point;
         if (!objects.isBackup()) {
-            checkNewBackup(known); }
- new BucketMark(objects).requireKey();
- lease.requireFree();
+            checkNewBackup(known);
+        }
+        new BucketMark(objects).requireKey();
+        lease.requireFree();
         PackCatalog packs = new PackCatalog(objects);
         long last = objects.lastPoint();
         Point newest = packs.newestPoint(any -> true);
@@ -382,7 +391,7 @@ public final class BucketWriter {
             ledgers.requireOurs(newest.ends());
         }
         points = Math.max(points, last + 1);
-        
+
         readSteps();
         if (packs.end() > steps) {
             PackHeader header = packs.header(packs.all().iterator().next());
@@ -404,8 +413,12 @@ public final class BucketWriter {
                 }
             }
         }
-        if (!marked) { new BucketMark(objects).claim(); marked = true; }
- lease.renew(); restarts.incrementAndGet();
+        if (!marked) {
+            new BucketMark(objects).claim();
+            marked = true;
+        }
+        lease.renew();
+        restarts.incrementAndGet();
         sure = true;
     }
 
@@ -448,7 +461,9 @@ public final class BucketWriter {
         version = Math.max(version, newest == null ? 0 : newest.version());
         signed = false;
         erasures = open;
-        batch = null; postponed = 0; erasedSteps = newest == null ? 0 : newest.erasedSteps();
+        batch = null;
+        postponed = 0;
+        erasedSteps = newest == null ? 0 : newest.erasedSteps();
         erasedEntries = erased;
         countErasures();
     }

@@ -23,18 +23,24 @@ record Inventory(SortedMap<String, Long> items) {
     }
 
     String text() {
-        return items.entrySet().stream().map(item -> item.getKey() + " " + item.getValue() + "\n").collect(Collectors.joining());
+        return items.entrySet().stream()
+                .map(item -> item.getKey() + " " + item.getValue() + "\n")
+                .collect(Collectors.joining());
     }
 
     boolean has(String name) {
         return items.containsKey(name);
     }
 
-    Set<String> below(String prefix) { return items.subMap(prefix, prefix + Character.MAX_VALUE).keySet(); }
+    Set<String> below(String prefix) {
+        return items.subMap(prefix, prefix + Character.MAX_VALUE).keySet();
+    }
 
- /** How many stamps it stands for. */
+    /** How many stamps it stands for. */
     long stamps() {
-        return items.entrySet().stream().mapToLong(item -> item.getKey().startsWith(TimeStampCopier.ANCHORS) ? 1 : item.getValue()).sum();
+        return items.entrySet().stream()
+                .mapToLong(item -> item.getKey().startsWith(TimeStampCopier.ANCHORS) ? 1 : item.getValue())
+                .sum();
     }
 
     static long checksum(byte[] stamp) {

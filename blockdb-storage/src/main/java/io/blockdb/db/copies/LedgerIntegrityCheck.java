@@ -45,10 +45,12 @@ final class LedgerIntegrityCheck {
      * @param progress receives the number of bytes read
      * @throws CorruptionException if there is any damage
      */
-    void run(Ledger ledger, LongConsumer progress) throws IOException { run(ledger, Long.MAX_VALUE, progress); }
+    void run(Ledger ledger, LongConsumer progress) throws IOException {
+        run(ledger, Long.MAX_VALUE, progress);
+    }
 
- /** Likewise, for the first blocks. */
- void run(Ledger ledger, long blocks, LongConsumer progress) throws IOException {
+    /** Likewise, for the first blocks. */
+    void run(Ledger ledger, long blocks, LongConsumer progress) throws IOException {
         try (LedgerCursor cursor = ledger.blocksFrom(Ledger.GENESIS)) {
             for (LedgerBlock block; tree.size() < blocks && (block = cursor.next()) != null; ) {
                 block.checkEntriesRoot();

@@ -30,7 +30,7 @@ final class LockRenewer {
     private final PackStore packs;
     private final BucketStamps stamps;
     private final BucketPolicy policy;
- private final LockWatch watch;
+    private final LockWatch watch;
     private final Countdown finalPause;
     private final Countdown interimPause;
     private final Countdown stepsPause;
@@ -40,7 +40,15 @@ final class LockRenewer {
     /** Where the packs ended when they were last seen behind; -1 while they keep up. */
     private long stalledAt = -1;
 
-    LockRenewer(BucketObjects objects, BucketWriter writer, PackStore packs, BucketStamps stamps, BucketPolicy policy, LockWatch watch) { this.watch = watch; this.objects = objects;
+    LockRenewer(
+            BucketObjects objects,
+            BucketWriter writer,
+            PackStore packs,
+            BucketStamps stamps,
+            BucketPolicy policy,
+            LockWatch watch) {
+        this.watch = watch;
+        this.objects = objects;
         this.writer = writer;
         this.packs = packs;
         this.stamps = stamps;
@@ -52,12 +60,18 @@ final class LockRenewer {
 
     /** Returns whether there may be more to do. */
     boolean renewSome(Point newest) throws IOException {
-        if (policy.lock().isZero()) { return false; }
- if (due.isEmpty() && !findDue(newest)) { return watch.readSome(newest); }
+        if (policy.lock().isZero()) {
+            return false;
+        }
+        if (due.isEmpty() && !findDue(newest)) {
+            return watch.readSome(newest);
+        }
         for (int i = 0; i < AT_ONCE && !due.isEmpty(); i++) {
             String name = due.remove();
             try {
-                renew(name); watch.renewed(name); } catch (IOException e) {
+                renew(name);
+                watch.renewed(name);
+            } catch (IOException e) {
                 due.add(name); // One object must not hold up the others.
                 throw e;
             }
@@ -104,13 +118,20 @@ final class LockRenewer {
             // Packing does not keep up, so the steps are needed for longer than they were locked.
             lock = policy.lock();
             due.addAll(unpacked(packed, newest));
-stepsPause.start(lock.dividedBy(3));
+            stepsPause.start(lock.dividedBy(3));
         }
         return packed != null;
     }
 
-/** The names of the first steps and points that are in no pack. */
- static List<String> unpacked(Boundary packed, Point newest) { return Stream.concat(
- LongStream.range(packed.steps(), newest.steps()).limit(STEPS_MAX).mapToObj(BucketObjects::stepName),
- LongStream.rangeClosed(packed.points(), newest.number()).limit(STEPS_MAX).mapToObj(BucketObjects::pointName)).toList(); }
+    /** The names of the first steps and points that are in no pack. */
+    static List<String> unpacked(Boundary packed, Point newest) {
+        return Stream.concat(
+                        LongStream.range(packed.steps(), newest.steps())
+                                .limit(STEPS_MAX)
+                                .mapToObj(BucketObjects::stepName),
+                        LongStream.rangeClosed(packed.points(), newest.number())
+                                .limit(STEPS_MAX)
+                                .mapToObj(BucketObjects::pointName))
+                .toList();
+    }
 }

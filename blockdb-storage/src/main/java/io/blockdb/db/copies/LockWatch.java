@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +65,9 @@ final class LockWatch {
         if (packed != null) {
             Set<String> needed = needed(packed, newest);
             ends.keySet().retainAll(needed);
-            needed.stream().filter(name -> ends.getOrDefault(name, Instant.EPOCH).isBefore(soon)).forEach(due::add);
+            needed.stream()
+                    .filter(name -> ends.getOrDefault(name, Instant.EPOCH).isBefore(soon))
+                    .forEach(due::add);
             extending = newest.steps() - packed.steps() <= LockRenewer.STEPS_MAX;
             pause.start(Collections.min(List.of(PAUSE, policy.stepLock().dividedBy(6))));
         } else if (due.isEmpty()) {
@@ -82,7 +83,10 @@ final class LockWatch {
             }
         }
         if (due.isEmpty()) {
-            earliest = ends.entrySet().stream().min(Map.Entry.comparingByValue()).map(Map.Entry::copyOf).orElse(null);
+            earliest = ends.entrySet().stream()
+                    .min(Map.Entry.comparingByValue())
+                    .map(Map.Entry::copyOf)
+                    .orElse(null);
         }
         return true;
     }
@@ -99,8 +103,8 @@ final class LockWatch {
     /** Returns null for an object that is lost or archived. Other duties report that. */
     private @Nullable Instant read(String name, Instant soon) throws IOException {
         Instant end = BucketObjects.ifOnline(() -> stated(name));
- return end != null && end.isBefore(soon) && extending && extend(name) ? stated(name) : end;
-}
+        return end != null && end.isBefore(soon) && extending && extend(name) ? stated(name) : end;
+    }
 
     private @Nullable Instant stated(String name) throws IOException {
         Bucket.Content found = objects.bucket().read(name, null, 0);

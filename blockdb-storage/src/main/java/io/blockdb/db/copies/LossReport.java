@@ -114,16 +114,18 @@ final class LossReport implements Closeable {
         line[json.length] = '\n';
         if (file == null) {
             size = fileSystem.exists(path) ? fileSystem.size(path) : -1;
- file = size < 0 ? fileSystem.createPrivate(path) : fileSystem.openForWriting(path);
- size = Math.max(0, size);
+            file = size < 0 ? fileSystem.createPrivate(path) : fileSystem.openForWriting(path);
+            size = Math.max(0, size);
         }
         file.write(size, line, 0, line.length);
         size += line.length;
     }
 
-    long damagedObjects() { return objects; }
+    long damagedObjects() {
+        return objects;
+    }
 
- long lostValues() {
+    long lostValues() {
         return values;
     }
 

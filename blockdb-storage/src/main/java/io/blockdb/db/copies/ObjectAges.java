@@ -31,13 +31,19 @@ final class ObjectAges {
         Instant now = policy.clock().instant();
         Instant time = written.get(name);
         if (time == null && blockTime / 1000 > now.toEpochMilli()) {
-            time = objects.readableVersions(name, "", 1).stream().map(Version::time).filter(Objects::nonNull).findFirst().orElse(now);
+            time = objects.readableVersions(name, "", 1).stream()
+                    .map(Version::time)
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .orElse(now);
         }
         if (time == null) {
             return now.toEpochMilli() - blockTime / 1000 >= age.toMillis();
         }
         if (written.size() > REMEMBERED_MAX) {
-            written.values().removeIf(old -> old.plus(BucketPolicy.MERGE_AGE.multipliedBy(2)).isBefore(now));
+            written.values()
+                    .removeIf(old ->
+                            old.plus(BucketPolicy.MERGE_AGE.multipliedBy(2)).isBefore(now));
         }
         written.put(name, time.isAfter(now) ? now : time);
         return !time.plus(age).isAfter(now);

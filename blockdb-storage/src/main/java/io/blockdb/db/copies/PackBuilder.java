@@ -143,13 +143,15 @@ final class PackBuilder {
     }
 
     /** The parts of the object with the erasable values. Frees their memory. */
-    List<byte[]> takeValues() throws IOException { List<byte[]> object = PackFormat.encode(new PackValues(finish(), values));
+    List<byte[]> takeValues() throws IOException {
+        List<byte[]> object = PackFormat.encode(new PackValues(finish(), values));
         values.forEach(shard -> shard.present().clear());
         return object;
     }
 
     /** The parts of the object with the blocks. Frees their memory. */
-    List<byte[]> takeBlocks() throws IOException { List<byte[]> object = PackFormat.encode(finish(), chunks);
+    List<byte[]> takeBlocks() throws IOException {
+        List<byte[]> object = PackFormat.encode(finish(), chunks);
         chunks.clear();
         return object;
     }

@@ -10,7 +10,6 @@ import io.blockdb.db.copies.BucketFormat.Point;
 import io.blockdb.db.copies.BucketFormat.Values;
 import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -43,7 +42,7 @@ final class PackFormat {
     record PackValues(PackHeader header, List<Values> shards) {}
 
     /** Puts a header before parts. Each of them has its own checksum. */
- static List<byte[]> encode(PackHeader header, List<byte[]> parts) {
+    static List<byte[]> encode(PackHeader header, List<byte[]> parts) {
         ByteWriter body = new ByteWriter(1024).varint(parts.size());
         for (Boundary boundary : List.of(header.start, header.end)) {
             body.varint(boundary.steps).varint(boundary.points).varint(boundary.ends.size());
@@ -52,7 +51,8 @@ final class PackFormat {
         header.points.forEach(point -> body.varint(point.number()).sized(BucketFormat.encode(point)));
         List<byte[]> all = new ArrayList<>(parts);
         all.add(0, BucketFormat.seal(HEADER, BucketFormat.PACKED, body));
-        return all;}
+        return all;
+    }
 
     static List<byte[]> encode(PackValues values) {
         return encode(

@@ -77,15 +77,20 @@ final class PackReader {
     }
 
     private byte[] nextPart() throws IOException {
- byte[] part = decrypt(nextStored());
- if (partsRead > 1 && !hasNext() && fetched.hasRemaining()) { throw new CorruptionException(name, 0, 0, "the object goes on after its last part"); }
- return part; }
+        byte[] part = decrypt(nextStored());
+        if (partsRead > 1 && !hasNext() && fetched.hasRemaining()) {
+            throw new CorruptionException(name, 0, 0, "the object goes on after its last part");
+        }
+        return part;
+    }
 
- /** Decrypts what {@link #nextStored} has returned last. */
- byte[] decrypt(byte[] stored) throws IOException { return objects.cipher().decrypt(name, partsRead - 1, stored); }
+    /** Decrypts what {@link #nextStored} has returned last. */
+    byte[] decrypt(byte[] stored) throws IOException {
+        return objects.cipher().decrypt(name, partsRead - 1, stored);
+    }
 
- /** The next part, whatever its checksum. After a failure no further part can be found. */
- byte[] nextStored() throws IOException {
+    /** The next part, whatever its checksum. After a failure no further part can be found. */
+    byte[] nextStored() throws IOException {
         int length = ByteBuffer.wrap(take(Integer.BYTES)).getInt();
         if (length <= 0 || length > LENGTH_MAX) {
             throw endsEarly();

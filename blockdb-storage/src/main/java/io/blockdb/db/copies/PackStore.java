@@ -1,7 +1,6 @@
 package io.blockdb.db.copies;
 
 import io.blockdb.base.CorruptionException;
-import io.blockdb.bucket.Bucket;
 import io.blockdb.db.copies.BucketFormat.End;
 import io.blockdb.db.copies.BucketFormat.Point;
 import io.blockdb.db.copies.BucketFormat.Step;
@@ -48,9 +47,9 @@ final class PackStore {
     private final Map<String, String> damaged = new ConcurrentSkipListMap<>();
 
     /** The packs whose headers were in an archive class since the last listing. */
- private final Set<PackRange> archived = new HashSet<>();
+    private final Set<PackRange> archived = new HashSet<>();
 
- private volatile @Nullable String gap;
+    private volatile @Nullable String gap;
     private @Nullable PackCatalog catalog;
     private long listedAtRestart;
 
@@ -92,7 +91,7 @@ final class PackStore {
                 .filter(stem -> !sound.contains(fresh.name(stem)))
                 .forEach(stem -> damaged.put(stem, fresh.name(stem) + " is missing or hidden"));
         archived.clear();
- damaged.keySet().retainAll(stems);
+        damaged.keySet().retainAll(stems);
         bounds.keySet().retainAll(fresh.all());
         checked.keySet().retainAll(new HashSet<>(fresh.live()));
         gap = firstGap;
@@ -146,18 +145,25 @@ final class PackStore {
             return Boundary.first(ledgers.count());
         }
         PackRange range = all.iterator().next();
- PackHeader last = boundsIfOnline(range);
- if (archived.contains(range)) {
- // The last point of the packs stays beside them, and is too small for an archive.
- Point point = objects.newestPoint(each -> each.steps() <= range.to());
- if (point != null && point.steps() == range.to()) { return Boundary.after(point); }
- last = bounds(range); }
- return last == null ? null : last.end(); }
+        PackHeader last = boundsIfOnline(range);
+        if (archived.contains(range)) {
+            // The last point of the packs stays beside them, and is too small for an archive.
+            Point point = objects.newestPoint(each -> each.steps() <= range.to());
+            if (point != null && point.steps() == range.to()) {
+                return Boundary.after(point);
+            }
+            last = bounds(range);
+        }
+        return last == null ? null : last.end();
+    }
 
- private @Nullable PackHeader boundsIfOnline(PackRange range) throws IOException {
- PackHeader header = archived.contains(range) ? null : BucketObjects.ifOnline(() -> bounds(range));
- if (header == null && !isDamaged(range)) { archived.add(range); }
- return header; }
+    private @Nullable PackHeader boundsIfOnline(PackRange range) throws IOException {
+        PackHeader header = archived.contains(range) ? null : BucketObjects.ifOnline(() -> bounds(range));
+        if (header == null && !isDamaged(range)) {
+            archived.add(range);
+        }
+        return header;
+    }
 
     /**
      * The live packs that may have any of some numbers. A binary search reads few of them.
@@ -179,9 +185,10 @@ final class PackStore {
         PackHeader header = boundsIfOnline(packs.get(middle));
         long from = header == null ? low : measure.applyAsLong(header.start());
         long to = header == null ? high : measure.applyAsLong(header.end());
- for (int i = middle + 1; header == null && to == high && i < packs.size(); i++) {
- PackHeader later = packs.get(i).from() < packs.get(middle).to() ? null : boundsIfOnline(packs.get(i));
- to = later == null ? high : measure.applyAsLong(later.start()); }
+        for (int i = middle + 1; header == null && to == high && i < packs.size(); i++) {
+            PackHeader later = packs.get(i).from() < packs.get(middle).to() ? null : boundsIfOnline(packs.get(i));
+            to = later == null ? high : measure.applyAsLong(later.start());
+        }
         List<PackRange> found = new ArrayList<>(search(packs.subList(0, middle), numbers, measure, low, to));
         if (numbers.next(from) < to) {
             found.add(packs.get(middle));

@@ -25,7 +25,7 @@ final class PackWriter {
     private final SourceLedgers ledgers;
     private final PackStore packs;
     private final BucketPolicy policy;
- private final ObjectAges ages;
+    private final ObjectAges ages;
 
     /** The first point after the packs, which tells the age of the steps there. */
     private @Nullable Point oldest;
@@ -35,7 +35,7 @@ final class PackWriter {
         this.ledgers = ledgers;
         this.packs = packs;
         this.policy = policy;
- this.ages = new ObjectAges(objects, policy);
+        this.ages = new ObjectAges(objects, policy);
     }
 
     /** Packs the steps after the last pack, if they are many or old. */
@@ -53,7 +53,8 @@ final class PackWriter {
             }
         }
         oldest = first;
-        return (newest.steps() - start.steps() >= policy.packSteps() || ages.isOlder(BucketObjects.pointName(first.number()), first.time(), policy.packAge()))
+        return (newest.steps() - start.steps() >= policy.packSteps()
+                        || ages.isOlder(BucketObjects.pointName(first.number()), first.time(), policy.packAge()))
                 && pack(newest);
     }
 
@@ -87,7 +88,10 @@ final class PackWriter {
         }
         if (run.size() < policy.mergeCount()
                 && run.size() == rest.size()
-                && !ages.isOlder(packs.catalog().name(run.get(0).blocks()), End.time(first.end().ends()), BucketPolicy.MERGE_AGE)) {
+                && !ages.isOlder(
+                        packs.catalog().name(run.get(0).blocks()),
+                        End.time(first.end().ends()),
+                        BucketPolicy.MERGE_AGE)) {
             return false;
         }
         PackBuilder pack = new PackBuilder(ledgers, first.start());

@@ -12,7 +12,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -21,7 +20,7 @@ import java.util.Set;
  * while it contains the temporary one.
  */
 final class RestoreTarget {
-private final FileSystem fileSystem;
+    private final FileSystem fileSystem;
     private final Path target;
 
     RestoreTarget(FileSystem fileSystem, Path target) {
@@ -47,14 +46,17 @@ private final FileSystem fileSystem;
         }
         List<String> others = others(DataDirectory.RESTORING);
         if (!others.isEmpty()) {
-            throw new BackupRefusedException(target + " is not empty: it contains " + others.get(0) + ". Restore the backup into a new directory");
+            throw new BackupRefusedException(target + " is not empty: it contains " + others.get(0)
+                    + ". Restore the backup into a new directory");
         }
         return temporary();
     }
 
     /** The top of a new volume has {@code lost+found}. */
     private List<String> others(String own) throws IOException {
-        return fileSystem.list(target).stream().filter(name -> !name.equals(own) && !name.equals("lost+found")).toList();
+        return fileSystem.list(target).stream()
+                .filter(name -> !name.equals(own) && !name.equals("lost+found"))
+                .toList();
     }
 
     Path temporary() {
@@ -70,19 +72,23 @@ private final FileSystem fileSystem;
         try {
             fileSystem.createDirectories(temporary());
         } catch (FileSystemException e) {
-            throw new IOException("cannot write to " + target + ". This user needs the right to, and a symbolic link must"
-                    + " lead to a directory that exists (" + e.getClass().getSimpleName() + ": " + e.getMessage() + ")", e);
+            throw new IOException(
+                    "cannot write to " + target + ". This user needs the right to, and a symbolic link must"
+                            + " lead to a directory that exists ("
+                            + e.getClass().getSimpleName() + ": " + e.getMessage() + ")",
+                    e);
         }
     }
 
-/** Marks the directory as temporary, and deletes files of an earlier run that this one cannot use. */
+    /** Marks the directory as temporary, and deletes files of an earlier run that this one cannot use. */
     void prepare(Path temporary, BackupFormat.Content content) throws IOException {
         BackupFormat.write(fileSystem, temporary, BackupFormat.PART_NAME, content);
         Set<String> wanted = new HashSet<>();
         content.files().forEach(file -> wanted.add(file.name()));
         for (String directory : List.of("ledger", "index", "keys", "tree", "shards", "anchors")) {
-            deleteBelow(temporary.resolve(directory), directory, wanted); }
- deleteAll(temporary.resolve(RestoreResult.LOST));
+            deleteBelow(temporary.resolve(directory), directory, wanted);
+        }
+        deleteAll(temporary.resolve(RestoreResult.LOST));
     }
 
     /** Marks the directory as temporary, and deletes all that an earlier run has restored. */
@@ -91,7 +97,7 @@ private final FileSystem fileSystem;
         try (DataDirectory locked = DataDirectory.open(fileSystem, temporary(), false, true)) {
             LedgerId unknown = LedgerId.of(new byte[LedgerId.LENGTH]);
             prepare(locked.root(), new BackupFormat.Content(unknown, Ledger.GENESIS, 0, false, false, List.of()));
-            }
+        }
     }
 
     /** Deletes the index that an earlier run has begun, because nothing has proved it. */
@@ -101,7 +107,10 @@ private final FileSystem fileSystem;
 
     /** Deletes files of an earlier run that this one cannot use. */
     private void deleteBelow(Path directory, String name, Set<String> wanted) throws IOException {
-        if (!fileSystem.isDirectory(directory)) { return; } for (String file : fileSystem.list(directory)) {
+        if (!fileSystem.isDirectory(directory)) {
+            return;
+        }
+        for (String file : fileSystem.list(directory)) {
             Path path = directory.resolve(file);
             if (fileSystem.isDirectory(path)) {
                 deleteBelow(path, name + "/" + file, Set.of());
@@ -111,7 +120,6 @@ private final FileSystem fileSystem;
             }
         }
     }
-
 
     private void deleteAll(Path path) throws IOException {
         if (fileSystem.exists(path)) {

@@ -95,17 +95,29 @@ final class ShardCopy {
         try (DataDirectory directory = DataDirectory.open(fileSystem, root, false, true);
                 Ledger ledger = open(directory)) {
             checkEarlier(ledger);
- LedgerPoint end = end(ledger); if (end.blocks() > blocks
+            LedgerPoint end = end(ledger);
+            if (end.blocks() > blocks
                     || (!end.isGenesis() && !hashInSource(end.blocks() - 1).equals(end.lastHash()))) {
                 throw new BackupRefusedException(root + " ends with a block " + (end.blocks() - 1) + " that " + label
                         + " does not have. It belongs to another cluster, or this one was restored from an older backup;"
-                        + " choose another directory"); } } catch (CorruptionException e) {
- throw new BackupRefusedException("the earlier backup in " + root + " is damaged: " + e.getMessage() + ". Keep it until a backup to another directory has succeeded", e); } }
+                        + " choose another directory");
+            }
+        } catch (CorruptionException e) {
+            throw new BackupRefusedException(
+                    "the earlier backup in " + root + " is damaged: " + e.getMessage()
+                            + ". Keep it until a backup to another directory has succeeded",
+                    e);
+        }
+    }
 
- /** Reads what the earlier backup has. The replicas have other files, so a damaged one cannot be mended from them. */
- private void checkEarlier(Ledger ledger) throws IOException { if (!checked.isGenesis()) { new LedgerIntegrityCheck(0).run(ledger, checked.blocks(), bytes -> {}); } }
+    /** Reads what the earlier backup has. The replicas have other files, so a damaged one cannot be mended from them. */
+    private void checkEarlier(Ledger ledger) throws IOException {
+        if (!checked.isGenesis()) {
+            new LedgerIntegrityCheck(0).run(ledger, checked.blocks(), bytes -> {});
+        }
+    }
 
- private Hash hashInSource(long height) throws IOException {
+    private Hash hashInSource(long height) throws IOException {
         return LedgerBlock.received(label, source.frames(height, height + 1).get(0))
                 .hash();
     }

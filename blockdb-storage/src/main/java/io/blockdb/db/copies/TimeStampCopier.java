@@ -2,7 +2,6 @@ package io.blockdb.db.copies;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
 import io.blockdb.bucket.Bucket;
@@ -15,11 +14,8 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -52,9 +48,11 @@ final class TimeStampCopier {
             byte[] stamp = copy.get(name, LENGTH_MAX);
             if (stamp == null || !before.accepts(name, stamp, own)) {
                 boolean fresh = stamp == null && !before.has(name);
-                if (own == null || (!fresh && (!before.accepts(name, own) || (stamp != null && before.accepts(name, stamp))))) {
-                    throw new BackupRefusedException("the time stamp " + to.resolve(name) + " is missing or damaged, and "
-                            + from + " is not known to have it intact. Keep this copy, and choose another directory");
+                if (own == null
+                        || (!fresh && (!before.accepts(name, own) || (stamp != null && before.accepts(name, stamp))))) {
+                    throw new BackupRefusedException(
+                            "the time stamp " + to.resolve(name) + " is missing or damaged, and " + from
+                                    + " is not known to have it intact. Keep this copy, and choose another directory");
                 }
                 copy.delete(name);
                 copy.put(name, own);
@@ -70,7 +68,8 @@ final class TimeStampCopier {
     }
 
     /** Undoes {@link #backUp}. A damaged stamp must not stop a restore, so it is reported and left out. */
-    static void restore(Environment environment, Path from, Path to, RestoreReport ledger, LossReport lost) throws IOException {
+    static void restore(Environment environment, Path from, Path to, RestoreReport ledger, LossReport lost)
+            throws IOException {
         Bucket copy = Buckets.directory(environment, from);
         Inventory listed = Inventory.parse("");
         try {
@@ -101,7 +100,8 @@ final class TimeStampCopier {
         return Inventory.parse(file == null ? "" : BucketNote.decode(inventoryName(ledger), file));
     }
 
-    private static SortedSet<String> names(Inventory listed, LedgerId ledger, long blocks, List<Bucket> places) throws IOException {
+    private static SortedSet<String> names(Inventory listed, LedgerId ledger, long blocks, List<Bucket> places)
+            throws IOException {
         SortedSet<String> names = new TreeSet<>(listed.items().keySet());
         for (Bucket place : places) {
             names.addAll(names(place));
@@ -114,14 +114,16 @@ final class TimeStampCopier {
     static boolean isWellFormed(String name, byte[] stamp) {
         String text = new String(stamp, UTF_8);
         try {
-            Checkpoint stamped = Checkpoint.parse(text.substring(text.indexOf("\n\n") + 1).stripLeading());
-            return name.equals(String.format(Locale.ROOT, "%s%s/stamps/%016d", ANCHORS, stamped.origin().ledgerId(), stamped.treeSize()));
+            Checkpoint stamped =
+                    Checkpoint.parse(text.substring(text.indexOf("\n\n") + 1).stripLeading());
+            return name.equals(String.format(
+                    Locale.ROOT, "%s%s/stamps/%016d", ANCHORS, stamped.origin().ledgerId(), stamped.treeSize()));
         } catch (MalformedException e) {
             return false;
         }
     }
 
-/** Whether a name is that of a stamp of the first blocks of a ledger. */
+    /** Whether a name is that of a stamp of the first blocks of a ledger. */
     static boolean isOf(String name, LedgerId ledger, long blocks) {
         return NAME.matcher(name).matches()
                 && name.startsWith(ANCHORS + ledger + "/")

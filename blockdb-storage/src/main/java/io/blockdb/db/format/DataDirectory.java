@@ -197,8 +197,11 @@ public final class DataDirectory implements Closeable {
         List<String> names = new ArrayList<>(fileSystem.list(root));
         names.remove("lost+found"); // The top of a new volume has it.
         if (names.contains(RESTORING) || names.contains(RESTORED)) {
- throw new NotADatabaseException(root + " holds a restore that is running, was interrupted or was refused. Run 'restore' again, or empty the directory"); }
- if (names.contains(LEDGER) && fileSystem.isDirectory(root.resolve(LEDGER))) {
+            throw new NotADatabaseException(
+                    root
+                            + " holds a restore that is running, was interrupted or was refused. Run 'restore' again, or empty the directory");
+        }
+        if (names.contains(LEDGER) && fileSystem.isDirectory(root.resolve(LEDGER))) {
             for (String name : fileSystem.list(root.resolve(LEDGER))) {
                 if (SEGMENT.matcher(name).matches()) {
                     return true;

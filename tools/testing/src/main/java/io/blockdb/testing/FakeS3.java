@@ -96,9 +96,11 @@ public final class FakeS3 implements S3Server, AutoCloseable {
     }
 
     /** Moves the objects with a prefix to an archive class, from which they cannot be read. */
- public synchronized void archive(String keyPrefix) { deny("ReadArchive", keyPrefix); }
+    public synchronized void archive(String keyPrefix) {
+        deny("ReadArchive", keyPrefix);
+    }
 
- /** Undoes {@link #deny} and {@link #archive}. */
+    /** Undoes {@link #deny} and {@link #archive}. */
     public synchronized void allowAll() {
         denied.clear();
     }
@@ -226,7 +228,13 @@ public final class FakeS3 implements S3Server, AutoCloseable {
         }
         switch (exchange.getRequestMethod()) {
             case "GET" -> {
-                if (forbidden.contains(path[2]) || denies("GetObject", path[2]) || (query.containsKey("versionId") && denies("GetObjectVersion", path[2]))) { return error(403, "AccessDenied"); } else if (denies("ReadArchive", path[2])) { return error(403, "InvalidObjectState"); } else if (found != null && found.lockedUntil.isAfter(Instant.MIN)) {
+                if (forbidden.contains(path[2])
+                        || denies("GetObject", path[2])
+                        || (query.containsKey("versionId") && denies("GetObjectVersion", path[2]))) {
+                    return error(403, "AccessDenied");
+                } else if (denies("ReadArchive", path[2])) {
+                    return error(403, "InvalidObjectState");
+                } else if (found != null && found.lockedUntil.isAfter(Instant.MIN)) {
                     exchange.getResponseHeaders().set("x-amz-object-lock-mode", found.mode);
                     exchange.getResponseHeaders()
                             .set("x-amz-object-lock-retain-until-date", found.lockedUntil.toString());

@@ -97,9 +97,13 @@ record HealthResource(
                 json.writeObjectFieldStart("backup");
                 json.writeStringField("state", backupState());
                 json.writeNumberField("lag_ms", backup.lag().toMillis());
- if (!backup.keyId().isEmpty()) { json.writeStringField("key_id", backup.keyId()); }
- Instant locked = backup.lockedUntil();
- if (locked != null) { json.writeNumberField("locked_until", locked.toEpochMilli() * 1000); }
+                if (!backup.keyId().isEmpty()) {
+                    json.writeStringField("key_id", backup.keyId());
+                }
+                Instant locked = backup.lockedUntil();
+                if (locked != null) {
+                    json.writeNumberField("locked_until", locked.toEpochMilli() * 1000);
+                }
                 json.writeEndObject();
             }
             AnchorResource.health(json, monitoring.anchors().status());

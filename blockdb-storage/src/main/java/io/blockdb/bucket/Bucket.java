@@ -190,10 +190,8 @@ public interface Bucket {
                     true);
         }
 
-        /** Whether the object must be restored from an archive before it can be read. */
-        public boolean isArchived() {
-            return archived;
-        }
+        /** Returns only if the object must be restored from an archive before it can be read. */
+ public void rethrowUnlessArchived() throws RefusedException { if (!archived) { throw this; } }
 
         /** Whether the credentials are valid, but a missing right or a lock forbids the request. */
         public boolean isDenied() {

@@ -221,7 +221,7 @@ class BackupCheckTest {
         try {
             scene.settle(writer);
         } catch (Bucket.RefusedException refused) {
-            assertTrue(refused.isArchived());
+            refused.rethrowUnlessArchived();
         }
     }
 

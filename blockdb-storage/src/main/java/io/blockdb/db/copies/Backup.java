@@ -239,7 +239,7 @@ public final class Backup {
         Checkpoint old = BackupRestore.checkpoint(fileSystem, target.root());
         LedgerIntegrityCheck proof = new LedgerIntegrityCheck(old.treeSize());
         proof.run(open.ledger(), bytes -> {});
-        if (!old.root().equals(proof.root()) || CheckpointSignatures.problem(old, proof.keys()) != null) {
+        if (!Objects.equals(old.root(), proof.root()) || CheckpointSignatures.problem(old, proof.keys()) != null) {
             throw new BackupRefusedException(
                     target.root() + " has a damaged checkpoint, and no other is at hand; choose another directory");
         }

@@ -83,9 +83,7 @@ final class BucketEraser {
                     eraseInPack(range, next.shards());
                     archived.remove(range);
                 } catch (Bucket.RefusedException refused) {
-                    if (!refused.isArchived()) {
-                        throw refused;
-                    }
+                    refused.rethrowUnlessArchived();
                     archived.put(range, String.valueOf(refused.getMessage()));
                 }
                 done.add(range);

@@ -291,18 +291,6 @@ public final class BucketObjects {
         }
     }
 
-    /** Reads an object, or returns null if it is in an archive class. */
-    static <T> @Nullable T ifOnline(Request<@Nullable T> read) throws IOException {
-        try {
-            return read.send();
-        } catch (Bucket.RefusedException refused) {
-            if (!refused.isArchived()) {
-                throw refused;
-            }
-            return null;
-        }
-    }
-
     /** @throws CorruptionException if the object is missing, damaged or longer than the limit */
     <T> T load(String name, int limit, Parser<T> parser) throws IOException {
         return load(name, (same, version) -> parser.parse(name, read(name, version, limit)));

@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +76,8 @@ final class LockWatch {
         }
         for (int i = 0; i < LockRenewer.AT_ONCE && !due.isEmpty(); i++) {
             String name = due.remove();
-            Instant end = read(name, soon);
+            Instant stated = stated(name);
+ Instant end = stated != null && stated.isBefore(soon) && extending && extend(name) ? stated(name) : stated;
             ends.compute(name, (same, before) -> end);
             if (end != null && !end.isAfter(now)) {
                 due.clear(); // No other lock can be worse.
@@ -101,14 +103,8 @@ final class LockWatch {
     }
 
     /** Returns null for an object that is lost or archived. Other duties report that. */
-    private @Nullable Instant read(String name, Instant soon) throws IOException {
-        Instant end = BucketObjects.ifOnline(() -> stated(name));
-        return end != null && end.isBefore(soon) && extending && extend(name) ? stated(name) : end;
-    }
-
     private @Nullable Instant stated(String name) throws IOException {
-        Bucket.Content found = objects.bucket().read(name, null, 0);
-        return found == null ? null : Objects.requireNonNullElse(found.lockedUntil(), Instant.EPOCH);
+        try { Bucket.Content found = objects.bucket().read(name, null, 0); return found == null ? null : Objects.requireNonNullElse(found.lockedUntil(), Instant.EPOCH); } catch (Bucket.RefusedException refused) { refused.rethrowUnlessArchived(); return null; }
     }
 
     private boolean extend(String name) throws IOException {

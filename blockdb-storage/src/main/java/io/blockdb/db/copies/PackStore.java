@@ -1,6 +1,7 @@
 package io.blockdb.db.copies;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.bucket.Bucket;
 import io.blockdb.db.copies.BucketFormat.End;
 import io.blockdb.db.copies.BucketFormat.Point;
 import io.blockdb.db.copies.BucketFormat.Step;
@@ -19,6 +20,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.ToLongFunction;
@@ -158,11 +160,7 @@ final class PackStore {
     }
 
     private @Nullable PackHeader boundsIfOnline(PackRange range) throws IOException {
-        PackHeader header = archived.contains(range) ? null : BucketObjects.ifOnline(() -> bounds(range));
-        if (header == null && !isDamaged(range)) {
-            archived.add(range);
-        }
-        return header;
+        try { return archived.contains(range) ? null : bounds(range); } catch (Bucket.RefusedException refused) { refused.rethrowUnlessArchived(); archived.add(range); return null; }
     }
 
     /**

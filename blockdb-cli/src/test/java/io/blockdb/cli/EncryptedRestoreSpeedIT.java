@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.TableName;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.db.BackupEncryption;
-import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.Options;
+import io.blockdb.db.WriteBatch;
 import io.blockdb.db.copies.BucketPolicy;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Seed;
@@ -55,7 +55,7 @@ final class EncryptedRestoreSpeedIT {
         try (BlockDb db = BlockDb.open(temp.resolve("data"), Options.defaults())) {
             Random random = Seed.random();
             for (int key = 0; key < values; ) {
-                Batch batch = new Batch();
+                WriteBatch batch = new WriteBatch();
                 for (int bytes = 0; bytes < 500_000; bytes += size) {
                     byte[] value = new byte[size];
                     random.nextBytes(value);
@@ -73,20 +73,33 @@ final class EncryptedRestoreSpeedIT {
             plain = plain.best(restore("plain"));
             encrypted = encrypted.best(restore("encrypted --backup-key backup.key"));
         }
-        System.out.printf(Locale.ROOT,
+        System.out.printf(
+                Locale.ROOT,
                 "%d values of %d bytes: plain %.1f s (processor %.1f s), encrypted %.1f s (%.1f s), speed %.2f (%.2f)%n",
-                values, size, plain.elapsed, plain.processor, encrypted.elapsed, encrypted.processor,
-                plain.elapsed / encrypted.elapsed, plain.processor / encrypted.processor);
+                values,
+                size,
+                plain.elapsed,
+                plain.processor,
+                encrypted.elapsed,
+                encrypted.processor,
+                plain.elapsed / encrypted.elapsed,
+                plain.processor / encrypted.processor);
     }
 
     private void backUp(BlockDb db, String name, BackupEncryption keys) throws IOException {
-        new ContinuousBackup(Buckets.open(temp.resolve(name).toString(), Map.of()), keys, BucketPolicy.of(Duration.ZERO), () -> name,
-                        List.of(db.shardBackups()), () -> List.of(db.snapshot().height()))
+        new ContinuousBackup(
+                        Buckets.open(temp.resolve(name).toString(), Map.of()),
+                        keys,
+                        BucketPolicy.of(Duration.ZERO),
+                        () -> name,
+                        List.of(db.shardBackups()),
+                        () -> List.of(db.snapshot().height()))
                 .copy();
     }
 
     private Cost restore(String arguments) throws Exception {
-        ProcessBuilder builder = Launched.prepare("sh", "-c", "\"$0\" -d restored restore " + arguments + " && times", Launched.CLI)
+        ProcessBuilder builder = Launched.prepare(
+                        "sh", "-c", "\"$0\" -d restored restore " + arguments + " && times", Launched.CLI)
                 .directory(temp.toFile())
                 .redirectErrorStream(true);
         builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx256m");
@@ -99,6 +112,7 @@ final class EncryptedRestoreSpeedIT {
         Matcher times = TIMES.matcher(said);
         assertTrue(times.find(), said);
         double minutes = Double.parseDouble(times.group(1)) + Double.parseDouble(times.group(3));
-        return new Cost(elapsed, 60 * minutes + Double.parseDouble(times.group(2)) + Double.parseDouble(times.group(4)));
+        return new Cost(
+                elapsed, 60 * minutes + Double.parseDouble(times.group(2)) + Double.parseDouble(times.group(4)));
     }
 }

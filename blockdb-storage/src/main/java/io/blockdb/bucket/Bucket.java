@@ -191,7 +191,11 @@ public interface Bucket {
         }
 
         /** Returns only if the object must be restored from an archive before it can be read. */
- public void rethrowUnlessArchived() throws RefusedException { if (!archived) { throw this; } }
+        public void rethrowUnlessArchived() throws RefusedException {
+            if (!archived) {
+                throw this;
+            }
+        }
 
         /** Whether the credentials are valid, but a missing right or a lock forbids the request. */
         public boolean isDenied() {

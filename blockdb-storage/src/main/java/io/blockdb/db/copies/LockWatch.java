@@ -13,7 +13,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +76,7 @@ final class LockWatch {
         for (int i = 0; i < LockRenewer.AT_ONCE && !due.isEmpty(); i++) {
             String name = due.remove();
             Instant stated = stated(name);
- Instant end = stated != null && stated.isBefore(soon) && extending && extend(name) ? stated(name) : stated;
+            Instant end = stated != null && stated.isBefore(soon) && extending && extend(name) ? stated(name) : stated;
             ends.compute(name, (same, before) -> end);
             if (end != null && !end.isAfter(now)) {
                 due.clear(); // No other lock can be worse.
@@ -104,7 +103,13 @@ final class LockWatch {
 
     /** Returns null for an object that is lost or archived. Other duties report that. */
     private @Nullable Instant stated(String name) throws IOException {
-        try { Bucket.Content found = objects.bucket().read(name, null, 0); return found == null ? null : Objects.requireNonNullElse(found.lockedUntil(), Instant.EPOCH); } catch (Bucket.RefusedException refused) { refused.rethrowUnlessArchived(); return null; }
+        try {
+            Bucket.Content found = objects.bucket().read(name, null, 0);
+            return found == null ? null : Objects.requireNonNullElse(found.lockedUntil(), Instant.EPOCH);
+        } catch (Bucket.RefusedException refused) {
+            refused.rethrowUnlessArchived();
+            return null;
+        }
     }
 
     private boolean extend(String name) throws IOException {

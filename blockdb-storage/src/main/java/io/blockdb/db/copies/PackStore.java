@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.ToLongFunction;
@@ -160,7 +159,13 @@ final class PackStore {
     }
 
     private @Nullable PackHeader boundsIfOnline(PackRange range) throws IOException {
-        try { return archived.contains(range) ? null : bounds(range); } catch (Bucket.RefusedException refused) { refused.rethrowUnlessArchived(); archived.add(range); return null; }
+        try {
+            return archived.contains(range) ? null : bounds(range);
+        } catch (Bucket.RefusedException refused) {
+            refused.rethrowUnlessArchived();
+            archived.add(range);
+            return null;
+        }
     }
 
     /**

@@ -142,7 +142,8 @@ final class BackupTest {
         CliHarness.Result bad = new CliHarness(temp.resolve("x")).run("restore", backup.toString());
         assertEquals(ExitCode.NO, bad.exit());
         assertTrue(bad.err().startsWith("Error: " + backup + " cannot be proved: "), bad.err());
-        assertFalse(Files.exists(temp.resolve("x")));
+        CliHarness.Result write = new CliHarness(temp.resolve("x")).run("put", "key", "value");
+        assertTrue(write.exit() != 0 && write.err().contains("holds a restore that is running"), write.err());
     }
 
     @Test

@@ -72,7 +72,7 @@ final class BucketFiles {
             damage.add(BucketObjects.missing(BucketNote.MEMBERS));
         }
         Set<String> found = new HashSet<>();
-        for (String prefix : List.of(BucketStamps.BUNDLES, TimeStampCopier.ANCHORS)) {
+        for (String prefix : List.of(BucketStamps.BUNDLES, Inventory.ANCHORS)) {
             SortedSet<String> names = new TreeSet<>(objects.names(prefix, "", Integer.MAX_VALUE));
             names.addAll(listed.below(prefix));
             for (String name : names) {

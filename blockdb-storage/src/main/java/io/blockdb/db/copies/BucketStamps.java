@@ -135,7 +135,7 @@ final class BucketStamps {
 
     /** Whether a stamp of the data directory may replace one in the bucket, which another member may have made. */
     private static boolean isSound(String name, byte[] own, Inventory listed) {
-        return listed.accepts(name, own) || TimeStampCopier.isWellFormed(name, own);
+        return listed.accepts(name, own) || Inventory.isWellFormed(name, own);
     }
 
     private void checkLoose(Bucket directory, Inventory listed) throws IOException {
@@ -160,9 +160,7 @@ final class BucketStamps {
         now.items().entrySet().removeIf(item -> item.getKey().startsWith(BUNDLES) && item.getValue() == 0);
         boolean fewer = bundled.size() + intact.size() + replaceable.size() < before.stamps();
         before.items().forEach((name, number) -> {
-            if (name.startsWith(BUNDLES)
-                    ? fewer
-                    : name.startsWith(TimeStampCopier.ANCHORS) && !bundled.contains(name)) {
+            if (name.startsWith(BUNDLES) ? fewer : name.startsWith(Inventory.ANCHORS) && !bundled.contains(name)) {
                 now.items().putIfAbsent(name, name.startsWith(BUNDLES) ? LOST : number);
             }
         });
@@ -180,7 +178,7 @@ final class BucketStamps {
         if (intact.size() < BUNDLE_STAMPS && replaceable.isEmpty()) {
             if (!bundled.isEmpty()) {
                 objects.bucket()
-                        .deleteVersions(objects.versions(TimeStampCopier.ANCHORS).stream()
+                        .deleteVersions(objects.versions(Inventory.ANCHORS).stream()
                                 .filter(version -> bundled.contains(version.name())
                                         && policy.hasOutlived(version, policy.packLock(true)))
                                 .toList());

@@ -1,6 +1,11 @@
 package io.blockdb.db.copies;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -14,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param items for a time stamp its checksum, for a bundle the number of its stamps, and for the list of members 0
  */
 record Inventory(SortedMap<String, Long> items) {
+    static final String ANCHORS = "anchors/";
+
     static Inventory parse(String text) {
         SortedMap<String, Long> items = new TreeMap<>();
         text.lines()
@@ -39,7 +46,7 @@ record Inventory(SortedMap<String, Long> items) {
     /** How many stamps it stands for. */
     long stamps() {
         return items.entrySet().stream()
-                .mapToLong(item -> item.getKey().startsWith(TimeStampCopier.ANCHORS) ? 1 : item.getValue())
+                .mapToLong(item -> item.getKey().startsWith(ANCHORS) ? 1 : item.getValue())
                 .sum();
     }
 
@@ -50,7 +57,7 @@ record Inventory(SortedMap<String, Long> items) {
     /** Whether a stamp has its checksum. An older release has listed none, so only the form of its stamps can be checked. */
     boolean accepts(String name, byte[] stamp) {
         Long listed = items.get(name);
-        return listed == null ? TimeStampCopier.isWellFormed(name, stamp) : listed == checksum(stamp);
+        return listed == null ? isWellFormed(name, stamp) : listed == checksum(stamp);
     }
 
     /** As {@link #accepts}. A stamp that is not listed is also compared with that of the database, if there is one. */
@@ -58,5 +65,18 @@ record Inventory(SortedMap<String, Long> items) {
         return has(name) || own == null
                 ? accepts(name, stamp)
                 : Arrays.equals(own, stamp) || (accepts(name, stamp) && !accepts(name, own));
+    }
+
+    /** Whether a stamp ends with a checkpoint of the ledger and the size in its name. */
+    static boolean isWellFormed(String name, byte[] stamp) {
+        String text = new String(stamp, UTF_8);
+        try {
+            Checkpoint stamped =
+                    Checkpoint.parse(text.substring(text.indexOf("\n\n") + 1).stripLeading());
+            return name.equals(String.format(
+                    Locale.ROOT, "%s%s/stamps/%016d", ANCHORS, stamped.origin().ledgerId(), stamped.treeSize()));
+        } catch (MalformedException e) {
+            return false;
+        }
     }
 }

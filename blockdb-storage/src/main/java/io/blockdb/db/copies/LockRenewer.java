@@ -8,10 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.Queue;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
 
 /**
  * Renews the locks of the objects that a restore needs. It renews each kind after a third of its lock, and once after
@@ -20,11 +17,6 @@ import java.util.stream.Stream;
  * <p>Threading: one thread.
  */
 final class LockRenewer {
-    static final int AT_ONCE = 50;
-
-    /** Steps with a short lock follow the packs directly. A larger backup without packs keeps its first locks. */
-    static final int STEPS_MAX = 100_000;
-
     private final BucketObjects objects;
     private final BucketWriter writer;
     private final PackStore packs;
@@ -66,7 +58,7 @@ final class LockRenewer {
         if (due.isEmpty() && !findDue(newest)) {
             return watch.readSome(newest);
         }
-        for (int i = 0; i < AT_ONCE && !due.isEmpty(); i++) {
+        for (int i = 0; i < LockWatch.AT_ONCE && !due.isEmpty(); i++) {
             String name = due.remove();
             try {
                 renew(name);
@@ -86,7 +78,7 @@ final class LockRenewer {
         } catch (Bucket.RefusedException refused) {
             // A lost object is written again. A loose time stamp may have the full lock, which cannot be shortened.
             for (Version version : objects.versions(name)) {
-                boolean longer = name.startsWith(TimeStampCopier.ANCHORS)
+                boolean longer = name.startsWith(Inventory.ANCHORS)
                         && !policy.hasOutlived(version, policy.lock().minus(lock));
                 if (version.latest() && !version.deleteMarker() && !longer) {
                     throw refused;
@@ -112,26 +104,14 @@ final class LockRenewer {
             (interim ? interimPause : finalPause).start(lock.dividedBy(3));
             return true;
         }
-        boolean neverPacked = newest.version() == BucketFormat.PLAIN && newest.steps() > STEPS_MAX;
+        boolean neverPacked = newest.version() == BucketFormat.PLAIN && newest.steps() > LockWatch.STEPS_MAX;
         Boundary packed = stepsPause.hasEnded() && !neverPacked ? packs.end() : null;
         if (packed != null) {
             // Packing does not keep up, so the steps are needed for longer than they were locked.
             lock = policy.lock();
-            due.addAll(unpacked(packed, newest));
+            due.addAll(LockWatch.unpacked(packed, newest));
             stepsPause.start(lock.dividedBy(3));
         }
         return packed != null;
-    }
-
-    /** The names of the first steps and points that are in no pack. */
-    static List<String> unpacked(Boundary packed, Point newest) {
-        return Stream.concat(
-                        LongStream.range(packed.steps(), newest.steps())
-                                .limit(STEPS_MAX)
-                                .mapToObj(BucketObjects::stepName),
-                        LongStream.rangeClosed(packed.points(), newest.number())
-                                .limit(STEPS_MAX)
-                                .mapToObj(BucketObjects::pointName))
-                .toList();
     }
 }

@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +26,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread, but any may call {@link #earliest}.
  */
 final class LockWatch {
+    static final int AT_ONCE = 50;
+
+    /** Steps with a short lock follow the packs directly. A larger backup without packs keeps its first locks. */
+    static final int STEPS_MAX = 100_000;
+
     private static final Duration PAUSE = Duration.ofMinutes(10);
     private static final Duration PAUSE_AFTER_END = Duration.ofSeconds(30);
 
@@ -68,12 +75,12 @@ final class LockWatch {
             needed.stream()
                     .filter(name -> ends.getOrDefault(name, Instant.EPOCH).isBefore(soon))
                     .forEach(due::add);
-            extending = newest.steps() - packed.steps() <= LockRenewer.STEPS_MAX;
+            extending = newest.steps() - packed.steps() <= STEPS_MAX;
             pause.start(Collections.min(List.of(PAUSE, policy.stepLock().dividedBy(6))));
         } else if (due.isEmpty()) {
             return false;
         }
-        for (int i = 0; i < LockRenewer.AT_ONCE && !due.isEmpty(); i++) {
+        for (int i = 0; i < AT_ONCE && !due.isEmpty(); i++) {
             String name = due.remove();
             Instant stated = stated(name);
             Instant end = stated != null && stated.isBefore(soon) && extending && extend(name) ? stated(name) : stated;
@@ -97,7 +104,7 @@ final class LockWatch {
         Set<String> names = new LinkedHashSet<>(stamps.bundleNames());
         names.addAll(stamps.looseNames());
         catalog.live().forEach(range -> names.add(catalog.name(range.blocks())));
-        names.addAll(LockRenewer.unpacked(packed, newest));
+        names.addAll(unpacked(packed, newest));
         return names;
     }
 
@@ -119,5 +126,17 @@ final class LockWatch {
         } catch (Bucket.RefusedException refused) {
             return false; // The end that the bucket states is reported instead.
         }
+    }
+
+    /** The names of the first steps and points that are in no pack. */
+    static List<String> unpacked(Boundary packed, Point newest) {
+        return Stream.concat(
+                        LongStream.range(packed.steps(), newest.steps())
+                                .limit(STEPS_MAX)
+                                .mapToObj(BucketObjects::stepName),
+                        LongStream.rangeClosed(packed.points(), newest.number())
+                                .limit(STEPS_MAX)
+                                .mapToObj(BucketObjects::pointName))
+                .toList();
     }
 }

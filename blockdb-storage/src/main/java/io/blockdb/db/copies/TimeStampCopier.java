@@ -1,6 +1,6 @@
 package io.blockdb.db.copies;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.blockdb.db.copies.Inventory.ANCHORS;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
@@ -10,12 +10,9 @@ import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.io.Environment;
-import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.MalformedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -25,7 +22,7 @@ import java.util.regex.Pattern;
  * data directory and in every backup. It finds damage; an audit finds forgery.
  */
 final class TimeStampCopier {
-    static final String ANCHORS = "anchors/";
+
     static final int LENGTH_MAX = 1 << 20;
 
     private static final Pattern NAME = Pattern.compile(ANCHORS + "[0-9a-f]+/stamps/[0-9]{16}");
@@ -108,19 +105,6 @@ final class TimeStampCopier {
         }
         names.removeIf(name -> !isOf(name, ledger, blocks));
         return names;
-    }
-
-    /** Whether a stamp ends with a checkpoint of the ledger and the size in its name. */
-    static boolean isWellFormed(String name, byte[] stamp) {
-        String text = new String(stamp, UTF_8);
-        try {
-            Checkpoint stamped =
-                    Checkpoint.parse(text.substring(text.indexOf("\n\n") + 1).stripLeading());
-            return name.equals(String.format(
-                    Locale.ROOT, "%s%s/stamps/%016d", ANCHORS, stamped.origin().ledgerId(), stamped.treeSize()));
-        } catch (MalformedException e) {
-            return false;
-        }
     }
 
     /** Whether a name is that of a stamp of the first blocks of a ledger. */

@@ -17,6 +17,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.NoteSigner;
 import io.blockdb.proof.SigningKey;
 import io.blockdb.server.Server;
+import io.blockdb.testing.Directories;
 import io.blockdb.testing.FaultyProxy;
 import io.blockdb.testing.lies.LyingProxy;
 import io.blockdb.testing.lies.Responder;
@@ -108,6 +109,55 @@ class AuditEvidenceTest {
             Files.writeString(files.findAny().orElseThrow(), "last=damaged");
         }
         assertSays(NO, "all evidence is read again", scene.auditBucket());
+    }
+
+    /** Between two audits the operator shows any of his earlier states. Then he shows a rewrite with a new stamp. */
+    @Test
+    @Tag("full")
+    void noRunsInBetweenMakeAnAuditForget() throws Exception {
+        scene.stamp(scene.write("first"), Duration.ZERO);
+        Path early = scene.copy();
+        Checkpoint honest = scene.write("true");
+        Path unstamped = scene.copy();
+        scene.stamp(honest, Duration.ZERO);
+        Path audited = scene.copy();
+        Directories.delete(scene.cli.directory().resolve("anchors"));
+        Path withoutStamps = scene.copy();
+        scene.goBackTo(early);
+        scene.stamp(scene.write("false"), Duration.ZERO);
+        Path rewritten = scene.copy();
+        for (Path between : List.of(early, unstamped, withoutStamps, rewritten)) {
+            for (String option : List.of("--full", "--max-age=1d", "--max-age=2d")) {
+                scene.cli.set("HOME", Files.createTempDirectory(temp, "home").toString());
+                List<Result> runs = new ArrayList<>();
+                for (Path shown : List.of(audited, between, rewritten)) {
+                    scene.goBackTo(shown);
+                    runs.add(scene.audit("--stamp-ca", scene.stampRoot(), runs.size() == 1 ? option : "--full"));
+                }
+                assertSays(DONE, "✓", runs.get(0));
+                assertSays(NO, "The history was changed", runs.get(2));
+            }
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void stampsAloneNeedAMemory() throws Exception {
+        Checkpoint first = scene.write("first");
+        scene.stamp(first, Duration.ZERO);
+        String roots = "--stamp-ca=" + scene.stampRoot();
+        assertSays(COULD_NOT, "no home directory", scene.audit(roots));
+        assertSays(COULD_NOT, "\"result\":\"not_audited\"", scene.audit(roots, "--output", "json"));
+        assertSays(DONE, "no home directory", scene.audit(roots, "--checkpoint", scene.file(first.note())));
+        scene.cli.set("HOME", scene.file("no directory"));
+        assertSays(COULD_NOT, "Not audited: whether the stamps are replaced", scene.audit(roots));
+        scene.remember();
+        assertSays(DONE, "✓", scene.audit(roots));
+        try (Stream<Path> files = Files.list(temp.resolve(".local/state/blockdb/audits"))) {
+            Files.writeString(files.findAny().orElseThrow(), "last=damaged");
+        }
+        assertSays(COULD_NOT, "Restore or remove that file", scene.audit(roots));
+        assertSays(COULD_NOT, "Restore or remove that file", scene.audit(roots));
     }
 
     @Test
@@ -206,8 +256,9 @@ class AuditEvidenceTest {
     @Test
     @Tag("full")
     void onlyTheFirstStampOfAnHourIsKept() throws Exception {
+        scene.remember();
         scene.cli.clock(Clock.offset(Clock.systemUTC(), Duration.ofHours(31)));
-        String[] options = {"--stamp-ca", scene.stampRoot(), "--max-age", "2h", "--since", "2020-01-01"};
+        String[] options = {"--stamp-ca", scene.stampRoot(), "--max-age", "2h", "--since", "2020-01-01", "--full"};
         scene.stamp(scene.write("first"), Duration.ZERO);
         scene.write("in the same hour");
         scene.stamp(scene.write("next day", Duration.ofHours(20)), Duration.ofHours(20));

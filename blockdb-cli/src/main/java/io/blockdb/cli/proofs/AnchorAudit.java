@@ -53,6 +53,12 @@ final class AnchorAudit {
     /** The roots that the trusted keys have signed, by size. Two for one size convict without the database. */
     private final Map<Long, Hash> signedRoots = new HashMap<>();
 
+    /** For each memory that was read, the number of blocks of its checkpoint. */
+    private final Map<AuditMemory, Long> recalled = new HashMap<>();
+
+    /** Why the stamps cannot be compared with those of earlier audits, or null. */
+    private @Nullable String forgotten;
+
     /** Later blocks may have an anchor that came after the evidence was read. */
     private long blocksAtStart;
 
@@ -123,9 +129,15 @@ final class AnchorAudit {
         try {
             earlier = memory.read(id());
         } catch (IOException e) {
-            warn("all evidence is read again, because " + memory.file(id()) + " cannot be read: " + e.getMessage());
+            String why = memory.file(id()) + " cannot be read: " + e.getMessage();
+            if (memory.kind() == Kind.STAMPS) {
+                lacksMemory(why + ". Restore or remove that file");
+            } else {
+                warn("all evidence is read again, because " + why);
+            }
             return;
         }
+        recalled.put(memory, earlier == null ? 0 : earlier.last().treeSize());
         if (earlier == null
                 || !compare(memory.kind(), "the checkpoint in " + memory.file(id()), earlier.last())
                 || !resume
@@ -143,14 +155,31 @@ final class AnchorAudit {
 
     /** Stores the findings for the next audit, unless something was changed or not checked. */
     void remember(AuditMemory memory) {
-        if (failures.isEmpty() && conflict == null && problems.stream().noneMatch(AnchorAudit::isChange)) {
+        if (!failures.isEmpty() || conflict != null || problems.stream().anyMatch(AnchorAudit::isChange)) {
+            return;
+        }
+        AuditSource source = source(memory.kind());
+        long seen = recalled.getOrDefault(memory, 0L);
+        if (seen > (source.last == null ? 0 : source.last.size())) {
+            note("An earlier audit has found block " + (seen - 1) + " in the " + source.kind
+                    + ", and that checkpoint is gone. The ledger still continues it, and it stays remembered");
+        } else if (forgotten == null || memory.kind() != Kind.STAMPS) {
             try {
-                memory.write(id(), source(memory.kind()), now);
+                memory.write(id(), source, now);
             } catch (IOException e) {
-                messages.warning("the next audit reads this evidence again: " + memory.file(id())
-                        + " cannot be written: " + e.getMessage());
+                String why = memory.file(id()) + " cannot be written: " + e.getMessage();
+                if (memory.kind() == Kind.STAMPS) {
+                    lacksMemory(why);
+                } else {
+                    messages.warning("the next audit reads this evidence again: " + why);
+                }
             }
         }
+    }
+
+    /** The operator keeps the stamps, and can get new ones for another history. Only an auditor's memory shows that. */
+    void lacksMemory(String why) {
+        forgotten = why;
     }
 
     private static boolean isChange(Problem problem) {
@@ -476,6 +505,14 @@ final class AnchorAudit {
     AuditResult result() {
         if (warnings > SHOWN_MAX) {
             messages.warning("and " + CountFormat.format(warnings - SHOWN_MAX) + " more");
+        }
+        if (forgotten != null) {
+            String text = "whether the stamps are replaced between two audits: " + forgotten;
+            if (sources.keySet().equals(Set.of(Kind.STAMPS))) {
+                report(Verdict.NOT_AUDITED, "Not audited: " + text + ", or give a --checkpoint that you kept");
+            } else {
+                note("Not checked: " + text);
+            }
         }
         List<Problem> all = new ArrayList<>(problems);
         if (failures.size() > SHOWN_MAX) {

@@ -177,7 +177,7 @@ public final class AuditCommand extends BaseCommand {
         }
     }
 
-    /** The bucket and the stamps grow with the ledger's life. A user without a home directory remembers nothing. */
+    /** The bucket and the stamps grow with the ledger's life. Empty if the user has no home directory. */
     private List<AuditMemory> memories(AnchorEvidenceCollector evidence, AuditRules rules) {
         Path state = StateDirectory.of(session().streams());
         List<AuditMemory> memories = new ArrayList<>();
@@ -357,6 +357,9 @@ public final class AuditCommand extends BaseCommand {
         }
 
         private AuditResult finish(AnchorAudit audit) {
+            if (stampCa != null && memories.isEmpty()) {
+                audit.lacksMemory("there is no home directory to remember them in. Set HOME");
+            }
             memories.forEach(audit::remember);
             return audit.result();
         }

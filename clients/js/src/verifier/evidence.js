@@ -59,7 +59,8 @@ export async function fingerprintOf(key) {
 /** @param {string} line */
 function parseBeginning(line) {
   const fields = fieldsOf(line);
-  if (numberOf(fields, "evidence") > 1) {
+  const version = numberOf(fields, "evidence");
+  if (version > 2) {
     throw new Unreadable("the file has a newer format than this verifier knows");
   }
   const names = ["evidence", "table", "kind", "key", "shard", "shards", "values", "made", "page", "keys", "checkpoint"];
@@ -70,7 +71,7 @@ function parseBeginning(line) {
   ];
   const [shard, shards] = [numberOf(fields, "shard"), numberOf(fields, "shards")];
   must(
-    fields.get("evidence") === 1 &&
+    version >= 1 &&
       !table.startsWith("_") &&
       (kind === "key" || kind === "prefix") &&
       (values === "shown" || values === "withheld") &&
@@ -80,6 +81,7 @@ function parseBeginning(line) {
     "the first line of the data was changed",
   );
   return {
+    version,
     table,
     oneKey: kind === "key",
     key: base64(fields.get("key"), "key"),
@@ -137,9 +139,9 @@ async function checkRevision(line, part, signers, threshold) {
     erasure.table === "_erasures" &&
       erasure.key.length === 8 &&
       numberAt(erasure.key, 0, 8) === entry.sequence &&
-      erasure.value !== null &&
+      (erasure.value !== null || (part.version > 1 && !erasure.deleted)) &&
       value === null &&
-      !entry.deleted,
+      entry.saltLength > 0,
     `entry ${erasure.sequence} is not the erasure of ${which}`,
   );
   return { ...entry, erasure };

@@ -53,6 +53,7 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
      * @param page the hash of the page that its maker has put around it
      * @param keys the keys of the ledger, as the part names them
      * @param head it shows the state after the blocks of this checkpoint
+     * @param version that of its format
      */
     public record Beginning(
             EvidenceSelection selection,
@@ -62,7 +63,8 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
             long made,
             Hash page,
             List<VerifierKey> keys,
-            Checkpoint head) {}
+            Checkpoint head,
+            int version) {}
 
     /**
      * One write of a record.
@@ -70,7 +72,12 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
      * @param entry the write
      * @param erasure the entry that has erased its value; null if there is none, or the file does not show it
      */
-    public record Revision(ProvedEntry entry, @Nullable ProvedEntry erasure) {}
+    public record Revision(ProvedEntry entry, @Nullable ProvedEntry erasure) {
+        /** Whether the value is missing, and no receipt shows an erasure. */
+        public boolean isWithheld() {
+            return !entry.deletion() && entry.value() == null && erasure == null;
+        }
+    }
 
     /**
      * A checkpoint that was given to others.

@@ -7,6 +7,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.JsonReader;
 import io.blockdb.proof.Keyring;
@@ -85,7 +86,8 @@ final class EvidencePartChecker {
 
     static Evidence.Beginning beginning(String line) throws MalformedException {
         JsonReader json = new JsonReader(line);
-        json.field('{', "evidence").version("evidence version", EvidenceWriter.VERSION);
+        int version = line.startsWith("{\"evidence\":1,") ? 1 : EvidenceWriter.VERSION;
+        json.field('{', "evidence").version("evidence version", version);
         String table = json.field(',', "table").string();
         boolean oneKey = choice(json.field(',', "kind").string(), "key", "prefix");
         byte[] key = json.field(',', "key").bytes();
@@ -106,7 +108,7 @@ final class EvidencePartChecker {
         try {
             EvidenceSelection selection = new EvidenceSelection(TableName.of(table), oneKey, key);
             return new Evidence.Beginning(
-                    selection, (int) shard, (int) shards, values, made, Hash.parse(page), keys, head);
+                    selection, (int) shard, (int) shards, values, made, Hash.parse(page), keys, head, version);
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
@@ -178,10 +180,12 @@ final class EvidencePartChecker {
                         && isOfThisShard(entry.key()),
                 which + " does not belong to the records of this file");
         require(beginning.values() || entry.value() == null, which + " has a value, but the file withholds values");
-        return new Evidence.Revision(entry, erasure(erasure, entry));
+        return new Evidence.Revision(
+                entry, erasure(erasure, entry, EntryLeaf.parse(receipt.entry(), 0, receipt.entry().length)));
     }
 
-    private @Nullable ProvedEntry erasure(@Nullable Receipt receipt, ProvedEntry erased) throws ProofException {
+    private @Nullable ProvedEntry erasure(@Nullable Receipt receipt, ProvedEntry erased, EntryLeaf leaf)
+            throws ProofException {
         if (receipt == null) {
             return null;
         }
@@ -189,9 +193,9 @@ final class EvidencePartChecker {
         require(
                 entry.table().equals(EvidenceWriter.ERASURES)
                         && Arrays.equals(entry.key(), EvidenceWriter.erasureKey(erased.sequence()))
-                        && entry.value() != null
+                        && (entry.value() != null || (beginning.version() > 1 && !entry.deletion()))
                         && erased.value() == null
-                        && !erased.deletion(),
+                        && leaf.saltLength() > 0,
                 "entry " + entry.sequence() + " is not the erasure of entry " + erased.sequence());
         return entry;
     }

@@ -4,7 +4,7 @@ package io.blockdb.evidence;
  * What the person who asks for an evidence file may see.
  *
  * @param values the values of the table
- * @param audits the names of all authors, and who has erased a value and why
+ * @param audits the names of all authors, and why a value was erased
  * @param principal the person's id, or empty. Everybody may see their own name
  */
 public record EvidenceRights(boolean values, boolean audits, String principal) {

@@ -43,7 +43,9 @@ public final class EvidenceWriter {
     /** The most bytes of all parts of a file. A browser checks that much within seconds, and a small heap holds it. */
     public static final int BYTES_MAX = 16 << 20;
 
-    static final int VERSION = 1;
+    /** Version 2 adds erasures without their reasons. Older checkers refuse it, so a part has it only if it must. */
+    static final int VERSION = 2;
+
     static final TableName ERASURES = TableName.of("_erasures");
 
     /** No line of a revision is shorter. */
@@ -102,7 +104,11 @@ public final class EvidenceWriter {
         if (sequences.size() > most) {
             throw EvidenceLineBuffer.tooLarge();
         }
-        beginning(head, page, made);
+        boolean hidesReasons = false;
+        for (long sequence : rights.audits() ? List.<Long>of() : sequences) {
+            hidesReasons |= state.newestSequence(ERASURES, erasureKey(sequence)) >= 0;
+        }
+        beginning(hidesReasons ? VERSION : 1, head, page, made);
         for (long sequence : sequences.stream().sorted().toList()) {
             revision(db.receipt(sequence, head), state, head);
         }
@@ -118,10 +124,10 @@ public final class EvidenceWriter {
         return lines.bytes();
     }
 
-    private void beginning(Checkpoint head, Hash page, long made) throws IOException {
+    private void beginning(int version, Checkpoint head, Hash page, long made) throws IOException {
         ShardLayout layout = db.shard().layout();
         lines.add(json -> {
-            json.writeNumberField("evidence", VERSION);
+            json.writeNumberField("evidence", version);
             json.writeStringField("table", selection.table().toString());
             json.writeStringField("kind", selection.oneKey() ? "key" : "prefix");
             json.writeStringField("key", base64(selection.key()));
@@ -146,9 +152,7 @@ public final class EvidenceWriter {
         byte[] value = receipt.value();
         byte[] salt = receipt.salt();
         String text = value == null || value.length > TEXT_BYTES_MAX ? null : textOf(value);
-        long erasedBy = whole.value() == null && rights.audits()
-                ? state.newestSequence(ERASURES, erasureKey(receipt.sequence()))
-                : -1;
+        long erasedBy = whole.value() == null ? state.newestSequence(ERASURES, erasureKey(receipt.sequence())) : -1;
         Receipt erasure = erasedBy < 0 ? null : db.receipt(erasedBy, head);
         authors.add(authorOf(receipt));
         if (erasure != null) {
@@ -161,7 +165,7 @@ public final class EvidenceWriter {
             json.writeFieldName("receipt");
             json.writeRawValue((text == null ? receipt : receipt.withheld()).toJson());
             json.writeFieldName("erasure");
-            json.writeRawValue(erasure == null ? "null" : erasure.toJson());
+            json.writeRawValue(erasure == null ? "null" : (rights.audits() ? erasure : erasure.withheld()).toJson());
         });
     }
 

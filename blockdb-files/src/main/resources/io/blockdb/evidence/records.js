@@ -85,10 +85,7 @@ export function difference(before, after) {
  */
 function missingValue(part, { erasure }) {
   if (!erasure) {
-    const why = part.values
-      ? "The value was erased, says the seal. An auditor’s file also shows who did that, and why."
-      : "The value is withheld.";
-    return html`<p class="aside">${why}</p>`;
+    return html`<p class="aside">The value is withheld.${part.values ? " The file proves no erasure of it." : ""}</p>`;
   }
   const reason = fieldsOf(erasure.value)?.get("reason");
   return html`<p class="erasure">
@@ -136,15 +133,18 @@ function eventOf(part, revision, previous) {
 }
 
 /**
- * What has become of a record; undefined if it has a value.
+ * What has become of a record; undefined if it has a value, or if the file is one without values.
  *
  * @param {Story} story
  */
 export function stateOf({ part, revisions }) {
   const last = revisions[revisions.length - 1];
-  const erased = !last.value && (part.values || last.erasure);
-  return last.deleted ? "deleted" : hasExpired(last, part.made) ? "expired" : erased ? "erased" : undefined;
+  const missing = last.erasure ? "erased" : part.values && isWithheld(last) ? "withheld" : undefined;
+  return last.deleted ? "deleted" : hasExpired(last, part.made) ? "expired" : missing;
 }
+
+/** @param {Revision} revision */
+export const isWithheld = ({ deleted, value, erasure }) => !deleted && !value && !erasure;
 
 /** @param {Story} story */
 export const isUnchanged = (story) => story.revisions.length === 1 && !stateOf(story);

@@ -2,7 +2,7 @@
 
 import { Refused, Unreadable } from "blockdb/verifier";
 import { html, nothing } from "lit-html";
-import { isUnchanged, recordOf, storiesOf, unchangedOf } from "./records.js";
+import { isUnchanged, isWithheld, recordOf, storiesOf, unchangedOf } from "./records.js";
 import { summaryOf } from "./summary.js";
 import { counted, hexOf, keyOf, stored, textOf, timeOf } from "./values.js";
 
@@ -74,22 +74,29 @@ function outcomeOf({ complete, values, oneKey, key, parts }, check) {
     </section>`;
   }
   const any = parts.some(({ revisions }) => revisions.length > 0);
+  const withheld = values ? parts.flatMap(({ revisions }) => revisions.filter(isWithheld)).length : 0;
+  const but = withheld > 0 ? `, but withholds ${counted(withheld, "value")}` : "";
   const what = oneKey
     ? "entry of this record"
     : `record or entry ${key.length > 0 ? "with this prefix" : "in this table"}`;
-  return html`<section class="outcome ${check === "sealed" || !(any || complete) ? "doubtful" : "valid"}" role="status">
-    <h2>${check === "itself" ? "This file has passed its own check" : `${complete ? "Proved" : "Verified"}: The evidence is valid for your key`}</h2>
+  return html`<section class="outcome ${check === "sealed" || withheld > 0 || !(any || complete) ? "doubtful" : "valid"}" role="status">
+    <h2>${check === "itself" ? "This file has passed its own check" : `${complete && !but ? "Proved" : "Verified"}: The evidence is valid for your key`}${but}</h2>
     <ul>
-      ${any ? point(true, "Genuine.", `Each entry below is in the signed ledger, with its ${values ? "value, " : ""}time and author.`) : nothing}
+      ${any ? point(true, "Genuine.", `Each entry below is in the signed ledger, with its ${values && !but ? "value, " : ""}time and author.`) : nothing}
       ${
         complete
-          ? point(true, "Nothing is missing.", `The proofs show that the ledger had no other ${what}.`)
+          ? point(
+              true,
+              but ? "No entry is missing." : "Nothing is missing.",
+              `The proofs show that the ledger had no other ${what}.`,
+            )
           : point(
               false,
               "Not proved: that nothing is missing.",
               `This file has no such proof. The server’s signature over this file, its seal, shows that nobody has removed anything since, but the server could have left out some ${what}.`,
             )
       }
+      ${but ? point(false, "Values are withheld.", "The file proves no erasure of them, and its sums lack them. Ask for a new file.") : nothing}
       ${values ? nothing : point(false, "No values.", "The maker of this file may audit the table, but not read it.")}
       ${check === "this release" ? point(true, "The page is genuine.", "The rest of the file is what this release writes.") : nothing}
       ${

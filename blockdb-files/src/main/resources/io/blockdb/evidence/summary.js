@@ -1,7 +1,7 @@
 // The summary of checked evidence: how many records it has, their totals, and who has changed what.
 
 import { html, nothing } from "lit-html";
-import { difference, effectOf, isUnchanged, nameOf, stateOf, tableOf, validUntil } from "./records.js";
+import { difference, effectOf, isUnchanged, isWithheld, nameOf, stateOf, tableOf, validUntil } from "./records.js";
 import { counted, fieldsOf, keyOf, stored, timeOf } from "./values.js";
 
 /**
@@ -36,33 +36,33 @@ function amountsIn(values) {
 }
 
 /**
- * An exact sum. It says so if some records have no amount.
+ * An exact sum. It says so if some records have no amount, or if their values are withheld.
  *
  * @param {{units: bigint, scale: number}[]} amounts
- * @param {number} records
+ * @param {Story["revisions"]} revisions one of each record
  */
-function sumOf(amounts, records) {
+function sumOf(amounts, revisions) {
+  const [records, withheld] = [revisions.length, revisions.filter(isWithheld).length];
   const scale = Math.max(0, ...amounts.map((one) => one.scale));
   const sum = amounts.reduce((total, one) => total + one.units * 10n ** BigInt(scale - one.scale), 0n);
   const [size, unit] = [sum < 0 ? -sum : sum, 10n ** BigInt(scale)];
   const fraction = scale > 0 ? "." + String(size % unit).padStart(scale, "0") : "";
   return html`<b>${amounts.length > 0 ? (sum < 0 ? "-" : "") + (size / unit).toLocaleString("en") + fraction : "none"}</b>
-    <span class="aside">in ${amounts.length < records ? `only ${amounts.length} of ` : ""}${counted(records, "record")}</span>`;
+    <span class="aside">in ${amounts.length < records ? `only ${amounts.length} of ` : ""}${counted(records, "record")}</span>
+    ${withheld > 0 ? html`<b>Incomplete: ${counted(withheld, "value")} withheld</b>` : nothing}`;
 }
 
 /** @param {Story[]} stories */
 function totalsOf(stories) {
-  const present = stories.filter((story) => (stateOf(story) ?? "erased") === "erased");
-  const first = amountsIn(stories.map(({ revisions }) => revisions[0].value));
-  const now = amountsIn(present.map(({ revisions }) => revisions[revisions.length - 1].value));
+  const oldest = stories.map(({ revisions }) => revisions[0]);
+  const newest = stories
+    .filter((story) => !["deleted", "expired"].includes(stateOf(story) ?? ""))
+    .map(({ revisions }) => revisions[revisions.length - 1]);
+  const [first, now] = [oldest, newest].map((revisions) => amountsIn(revisions.map(({ value }) => value)));
   const names = [...new Set([...now.keys(), ...first.keys()])];
   const rows = names
     .slice(0, TOTALS_SHOWN)
-    .map((name) => [
-      stored(name),
-      sumOf(first.get(name) ?? [], stories.length),
-      sumOf(now.get(name) ?? [], present.length),
-    ]);
+    .map((name) => [stored(name), sumOf(first.get(name) ?? [], oldest), sumOf(now.get(name) ?? [], newest)]);
   return rows.length === 0
     ? nothing
     : html`${tableOf("Totals", ["Sum of", "As first written", "When this file was made"], rows, (i) => (i ? "number" : ""))}
@@ -126,14 +126,15 @@ function changesOf(events) {
  * @param {boolean} complete whether it is proved that no revision is missing
  */
 export function summaryOf(stories, complete) {
-  const counts = { records: stories.length, unchanged: 0, changed: 0, deleted: 0, expired: 0, erased: 0 };
+  const counts = { records: stories.length, unchanged: 0, changed: 0, deleted: 0, expired: 0, erased: 0, withheld: 0 };
   for (const story of stories) {
     counts[isUnchanged(story) ? "unchanged" : (stateOf(story) ?? "changed")]++;
   }
+  const shown = Object.entries(counts).filter(([name, count]) => count > 0 || name !== "withheld");
   const events = stories.flatMap(eventsOf);
   return html`<h2>Summary${complete ? "" : " of the entries in this file"}</h2>
     <dl class="counts">
-      ${Object.entries(counts).map(([name, count]) => html`<div><dt>${name}</dt><dd>${count.toLocaleString("en")}</dd></div>`)}
+      ${shown.map(([name, count]) => html`<div><dt>${name}</dt><dd>${count.toLocaleString("en")}</dd></div>`)}
     </dl>
     ${totalsOf(stories)} ${changesOf(events)} ${authorsOf(events)}`;
 }

@@ -143,7 +143,11 @@ class EvidenceTest {
         assertTrue(check(audited).revisions().stream()
                 .allMatch(each -> each.entry().value() == null));
         assertNotNull(check(audited).revisions().get(5).erasure());
-        assertFalse(data(MARCH, new EvidenceRights(true, false, "")).contains("_erasures"));
+        String read = data(MARCH, new EvidenceRights(true, false, ""));
+        assertNull(check(read).revisions().get(5).erasure().value(), "the reason");
+        assertTrue(read.startsWith("{\"evidence\":2,") && audited.startsWith("{\"evidence\":1,"));
+        EvidenceSelection withoutErasure = new EvidenceSelection(TABLE, true, bytes("03/1"));
+        assertTrue(data(withoutErasure, new EvidenceRights(true, false, "")).startsWith("{\"evidence\":1,"));
     }
 
     @Test
@@ -280,7 +284,7 @@ class EvidenceTest {
         cases.put(file.replace("<main>", block.replace("\"evidence\" ", "'evidence' ") + "</script><main>"), 1);
         cases.put(file(proved + proved), 1);
         cases.put(file.substring(0, file.indexOf("{\"seal\"")), 3);
-        cases.put(file(proved.replace("{\"evidence\":1", "{\"evidence\":2")), 3);
+        cases.put(file(proved.replace("{\"evidence\":1", "{\"evidence\":3")), 3);
         return cases;
     }
 

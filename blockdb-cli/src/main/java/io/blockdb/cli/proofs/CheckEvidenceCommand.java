@@ -126,7 +126,8 @@ public final class CheckEvidenceCommand extends BaseCommand {
             lines.add("Not proved: the names of the authors. Their ids are verified, and --output csv has them.");
         }
         lines.add("Not proved: what was written after the file was made.");
-        String verdict = " The evidence is valid: " + rows.contents() + "\n  " + String.join("\n  ", lines);
+        String verdict = " The evidence is valid" + rows.exception() + ": " + rows.contents() + "\n  "
+                + String.join("\n  ", lines);
         if (format == OutputFormat.TABLE) {
             out().line(session().style().good("✓") + verdict);
             out().flush();

@@ -36,11 +36,10 @@ record EvidenceRows(Evidence evidence) {
     void addTo(Rows rows) throws IOException {
         Map<String, String> names = new HashMap<>();
         evidence.parts().forEach(part -> names.putAll(part.names()));
-        boolean values = evidence.parts().get(0).beginning().values();
         for (Evidence.Revision revision : evidence.revisions()) {
             ProvedEntry entry = revision.entry();
             ProvedEntry erasure = revision.erasure();
-            String without = values || erasure != null ? "erased" : "withheld";
+            String without = erasure != null ? "erased" : "withheld";
             add(
                     rows,
                     entry.key(),
@@ -73,6 +72,20 @@ record EvidenceRows(Evidence evidence) {
                 entry.value());
     }
 
+    /** How many values are missing without an erasure, although the file is one with values. */
+    private long withheld() {
+        return evidence.parts().get(0).beginning().values()
+                ? evidence.revisions().stream()
+                        .filter(Evidence.Revision::isWithheld)
+                        .count()
+                : 0;
+    }
+
+    /** What must follow the word "valid"; empty if nothing. */
+    String exception() {
+        return withheld() == 0 ? "" : ", but withholds " + CountFormat.format(withheld(), "value");
+    }
+
     /** How many records it has, and which. */
     String contents() {
         EvidenceSelection selection = evidence.selection();
@@ -99,6 +112,8 @@ record EvidenceRows(Evidence evidence) {
                         : "Complete:  NOT proved, because the file has no such proof. Only the seal says so");
         if (!evidence.parts().get(0).beginning().values()) {
             lines.add("Values:    withheld, because the maker of the file may only audit");
+        } else if (withheld() > 0) {
+            lines.add("Values:    " + CountFormat.format(withheld()) + " withheld. The file proves no erasure of them");
         }
         for (Evidence.Part part : evidence.parts()) {
             Checkpoint head = part.beginning().head();

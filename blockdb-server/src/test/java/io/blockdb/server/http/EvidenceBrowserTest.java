@@ -9,15 +9,18 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.evidence.Evidence;
+import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceRights;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
+import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.VerifierKey;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,6 +57,21 @@ class EvidenceBrowserTest {
         return new String(EvidencePage.current().around(List.of(part)), StandardCharsets.UTF_8) + addedToPage;
     }
 
+    /** The owner of the key takes a value out, and seals the data again. */
+    private static String withoutValue(BlockDb db, String file, String escaped) throws Exception {
+        String data = EvidencePage.open(bytes(file)).data();
+        String lines = data.substring(0, data.indexOf("{\"seal\""))
+                .replaceFirst(Pattern.quote('"' + escaped + "\",\"salt\":") + "\"[^\"]*\"", "null,\"salt\":null");
+        Checkpoint head = EvidenceChecker.checkWithOwnKeys(data)
+                .parts()
+                .get(0)
+                .beginning()
+                .head();
+        String seal = db.seal(head, Hash.of(StaticFile.sha256(bytes(lines)))).note();
+        return file.replace(
+                data, lines + "{\"seal\":\"" + seal.replace("\n", "\\n").replace("—", "\\u2014") + "\"}\n");
+    }
+
     private static void shows(Browser browser, String tone, String... texts) throws Exception {
         for (String text : texts) {
             browser.awaitText(text);
@@ -66,6 +84,7 @@ class EvidenceBrowserTest {
         String unproved;
         String proved;
         String ofAnotherRelease;
+        String withholding;
         VerifierKey key;
         try (BlockDb db = BlockDb.open(temp.resolve("db"), Options.defaults())) {
             db.createTable(TABLE, TablePolicy.VERSIONED, true);
@@ -80,6 +99,7 @@ class EvidenceBrowserTest {
             db.provedTables().set(TABLE, true, "");
             proved = file(db, "");
             ofAnotherRelease = file(db, "<p>newer</p>");
+            withholding = withoutValue(db, proved, "{\\\"amount\\\":9007199254740993,\\\"to\\\":\\\"Ada\\\"}");
             key = db.keys().get(0).key();
         }
         String change = "9007199254740992 → 9007199254740993";
@@ -93,6 +113,16 @@ class EvidenceBrowserTest {
             shows(browser, "valid", "9,007,199,254,740,993 in only 1 of 5 records", "Unchanged records");
             assertEquals(0L, browser.evaluate("document.images.length"));
             assertEquals(List.of(), browser.complaints());
+            browser.open(saved(withholding).toUri().toString());
+            shows(
+                    browser,
+                    "doubtful",
+                    "but withholds 1 value",
+                    "Incomplete: 1 value withheld",
+                    "proves no erasure of it");
+            assertEquals(
+                    "withheld,erased",
+                    browser.evaluate("[...document.querySelectorAll('.state')].map((one) => one.textContent).join()"));
             browser.open(saved(unproved).toUri().toString());
             shows(browser, "valid", "Not proved: that nothing is missing.");
             for (String changed : List.of(

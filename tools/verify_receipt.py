@@ -858,7 +858,8 @@ class Part:
         require(all(entry.joined for entry in self.entries), "an entry belongs to another batch than the outcome")
         leaves = [entry.hash for entry in self.entries]
         self.written = f'"entries":{len(raw)},"digest":"{range_root(leaves, 0, len(raw), []).hex()}"'
-        if in_bundle and self.value == PLAIN_COMMIT and index > len(raw):
+        self.shows_start = in_bundle or previous is not None or index == len(raw)
+        if (self.value == PLAIN_COMMIT and index > len(raw)) if in_bundle else previous is not None:
             if not previous or Entry(previous).joined:
                 raise Refused("previous is not the end of another batch, so entries may be missing")
             leaves.insert(0, leaf_hash(previous))

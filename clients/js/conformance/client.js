@@ -21,7 +21,10 @@ const rowOf = (entry) => ({
  * @param {Verdict} verdict
  * @returns {AsyncGenerator<Row>}
  */
-async function* read(db, { call, table, key, at, via }, verdict) {
+async function* read(db, { call, table, key, at, via, writes }, verdict) {
+  for (const { key, value } of writes) {
+    await db.put(key, String(value), { table });
+  }
   if (via === "transaction") {
     yield* await db.transact(async (transaction) => {
       const rows = [];
@@ -64,10 +67,11 @@ async function* read(db, { call, table, key, at, via }, verdict) {
 /**
  * @param {BlockDb} db
  * @param {Question} question
+ * @param {Verdict} verdict
  * @returns {AsyncGenerator<Row>}
  */
-async function* write(db, { call, table, writes }) {
-  const options = { table, verify: true };
+async function* write(db, { call, table, writes }, verdict) {
+  const options = { table, verdict };
   let done;
   if (call === "put") {
     const [{ key, value, seconds }] = writes;
@@ -80,7 +84,7 @@ async function* write(db, { call, table, writes }) {
   } else {
     done = await db.transact(async (transaction) => {
       for (const { key, value } of writes) {
-        await transaction.put(key, String(value), { table });
+        await (value === null ? transaction.delete(key, { table }) : transaction.put(key, value, { table }));
       }
       return transaction;
     }, options);
@@ -125,11 +129,11 @@ await serve(async (task) => {
   client = task.again ? client : connect(task);
   const [{ db, notes }, { question }] = [client, task];
   const verdict = new Verdict();
-  const writes = question.writes.length > 0;
+  const writes = ["put", "batch", "transaction"].includes(question.call);
   /** @type {Pick<Outcome, "end" | "rows" | "message">} */
   const outcome = { end: "ANSWER", rows: [], message: "" };
   try {
-    for await (const row of writes ? write(db, question) : read(db, question, verdict)) {
+    for await (const row of (writes ? write : read)(db, question, verdict)) {
       outcome.rows.push(row);
     }
   } catch (error) {

@@ -28,7 +28,7 @@ export async function fetchEvidence(trust, { table = "default", key: one, prefix
   const key = oneKey ? toKey(one) : toBytes(prefix ?? "", "prefix").slice();
   const ledgers = await trust.ledgers(signal);
   const [{ signers, threshold }] = ledgers;
-  const before = await Promise.all(ledgers.map((ledger) => ledger.remembered()));
+  const before = await Promise.all(ledgers.map((ledger) => ledger.floor(signal)));
   const query = {
     table,
     encoding: "base64",

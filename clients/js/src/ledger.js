@@ -91,15 +91,17 @@ export async function caughtUp(ledgers, prove, signal) {
 export class TrustedLedger {
   #http;
   #store;
+  #written;
   /** @type {Note | undefined} */
   #loaded;
 
   /**
-   * @param {{ http: Http, store: CheckpointStore, signers: Key[][], threshold: number }} database
+   * @param {{ http: Http, store: CheckpointStore, signers: Key[][], threshold: number, written: Map<string, number> }} database
    * @param {string} id
    * @param {number} shard
    */
-  constructor({ http, store, signers, threshold }, id, shard) {
+  constructor({ http, store, signers, threshold, written }, id, shard) {
+    this.#written = written;
     this.#http = http;
     this.#store = store;
     this.signers = signers;
@@ -110,8 +112,23 @@ export class TrustedLedger {
     this.parameter = shard === 0 ? undefined : id;
   }
 
+  /** The number of blocks after the client's newest write, as the server has reported it. */
+  get ownBlocks() {
+    return this.#written.get(this.id) ?? 0;
+  }
+
   /**
-   * Fetches and accepts the newest checkpoint.
+   * The checkpoint that evidence for the present must reach. It has the client's own writes.
+   *
+   * @param {AbortSignal} [signal]
+   */
+  async floor(signal) {
+    const remembered = await this.remembered();
+    return (remembered?.size ?? 0) < this.ownBlocks ? this.newest(signal) : remembered;
+  }
+
+  /**
+   * Fetches and accepts the newest checkpoint, which must have the client's own writes.
    *
    * @param {AbortSignal} [signal]
    * @param {number} [wanted] asks the server to sign this many blocks, if it has them
@@ -119,7 +136,7 @@ export class TrustedLedger {
    */
   newest(signal, wanted = 0) {
     return cosignedIfNeeded(async (cosigned) => {
-      const before = await this.remembered();
+      const [before, own] = [await this.remembered(), this.ownBlocks];
       const headers = { Accept: "text/plain, application/problem+json" };
       /** @param {number} [at_least] */
       const ask = (at_least) =>
@@ -127,13 +144,17 @@ export class TrustedLedger {
           { path: "ledger/checkpoint", query: { ledger: this.parameter, at_least, cosigned }, headers, signal },
           parseCheckpoint,
         );
-      const atLeast = Math.max(before?.size ?? 0, wanted) || undefined;
+      const atLeast = Math.max(before?.size ?? 0, own, wanted) || undefined;
       // If the server has no checkpoint that new, its newest one is the evidence for that.
       const received = await ask(atLeast).catch((error) =>
         atLeast && isDenial(error) ? ask() : Promise.reject(error),
       );
       await this.checkSigned(received, received.note);
       await this.advance(received, before, signal);
+      if (received.size < own) {
+        const found = `it has ${received.size} blocks, and this client has written block ${own - 1}`;
+        throw new UnprovedError(`the checkpoint of ledger ${this.id} is too old: ${found}`, received.note);
+      }
       return received;
     });
   }

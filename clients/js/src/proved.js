@@ -33,13 +33,7 @@ const oneLine = (json) => `${json.replace(/[\r\n]/g, "").trim()}\n`;
 export class ProvedReads {
   #trust;
   /**
-   * For each ledger, the number of blocks after the newest write.
-   *
-   * @type {Map<string, number>}
-   */
-  #blocks = new Map();
-  /**
-   * The transactions whose blocks in other shards are not yet in `#blocks`.
+   * The transactions whose blocks in other shards are not known yet.
    *
    * @type {Set<string>}
    */
@@ -57,34 +51,15 @@ export class ProvedReads {
   }
 
   /**
-   * Makes later reads at least as new as a write. The write is done, so this does not fail.
+   * Makes later reads at least as new as all parts of a transaction. It is done, so this does not fail.
    *
    * @param {Written} written
    * @param {AbortSignal} [signal]
    */
-  async wrote({ ledgerId, height, transactionId }, signal) {
-    this.#raise(ledgerId, height);
+  async wrote({ transactionId }, signal) {
     if (transactionId !== undefined && this.#transactions.add(transactionId).size % TRANSACTIONS_MAX === 0) {
-      await this.#locateTransactions(signal).catch(() => {});
+      await this.locateTransactions(signal).catch(() => {});
     }
-  }
-
-  /**
-   * @param {string} ledgerId
-   * @param {number} height
-   */
-  #raise(ledgerId, height) {
-    this.#blocks.set(ledgerId, Math.max(this.#blocks.get(ledgerId) ?? 0, height + 1));
-  }
-
-  /**
-   * For a ledger, the number of blocks that have this client's writes.
-   *
-   * @param {AbortSignal} [signal]
-   */
-  async ownBlocks(signal) {
-    await this.#locateTransactions(signal);
-    return (/** @type {TrustedLedger} */ { id }) => this.#blocks.get(id) ?? 0;
   }
 
   /**
@@ -92,11 +67,11 @@ export class ProvedReads {
    *
    * @param {AbortSignal} [signal]
    */
-  async #locateTransactions(signal) {
+  async locateTransactions(signal) {
     const sharded = (await this.#trust.ledgers(signal)).length > 1;
     for (const id of [...this.#transactions]) {
       for (const { outcome } of sharded ? (await new Prover(this.#trust, { signal }).bundle(id)).parts : []) {
-        this.#raise(outcome.header.ledgerId, outcome.header.height);
+        this.#trust.wrote(outcome.header);
       }
       this.#transactions.delete(id);
     }
@@ -197,6 +172,20 @@ export class ProvedReads {
   }
 
   /**
+   * The same for one key; undefined if it has no entry.
+   *
+   * @param {Uint8Array} key
+   * @param {HistoryOptions} options
+   */
+  async newestOf(key, options) {
+    let newest;
+    for await (const revision of this.#revisions(new Prover(this.#trust, options), { ...options, kind: "key", key })) {
+      newest = revision;
+    }
+    return newest;
+  }
+
+  /**
    * @param {ProofOptions} options
    * @returns {Promise<string>}
    */
@@ -284,8 +273,10 @@ export class ProvedReads {
     const used = isAboutOneKey(question)
       ? [await this.#trust.holder(table, key, signal)]
       : await this.#trust.ledgers(signal);
-    const written = when.heights ? () => 0 : await this.ownBlocks(signal);
-    const moment = await proveMoment(prover, table, when, used, written);
+    if (!when.heights) {
+      await this.locateTransactions(signal);
+    }
+    const moment = await proveMoment(prover, table, { ...when, proved: true }, used);
     const late = [];
     for (const entry of (await moment.late()).filter((one) => isAbout(question, one))) {
       const proved = await prover.receipt(entry);
@@ -297,7 +288,7 @@ export class ProvedReads {
     }
     const shards = used.map((ledger) => {
       const height = moment.heights.get(ledger.id);
-      const state = height === undefined ? { atLeast: written(ledger) } : { at: height + 1 };
+      const state = height === undefined ? { atLeast: ledger.ownBlocks } : { at: height + 1 };
       return pagesOf(prover, ledger, { ...question, ...state }, { limit: pageSize });
     });
     return { shards, late, cut: moment.at, question };

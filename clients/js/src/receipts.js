@@ -118,7 +118,7 @@ export class Prover {
     /** @param {boolean} cosigned */
     const prove = async (cosigned) => {
       // Witnesses cosign only from time to time, so their checkpoint may be older than the remembered one.
-      const before = witnesses ? undefined : await ledger.remembered();
+      const before = witnesses ? undefined : await ledger.floor(signal);
       const call = { ...keyRoute("receipt", table, key, { ...query, cosigned }), signal };
       const served = await fetchReceipt(this.trust.http, call).catch(absentIf("NotFound"));
       if (!served) {

@@ -156,7 +156,7 @@ class OpenTransaction {
     const name = `${body.key} ${body.table}`;
     const record = () => {
       const values = this.#values.get(name) ?? [];
-      const optional = body.value === undefined && values.some((value) => value !== undefined);
+      const optional = body.value === undefined && values[0] !== undefined;
       this.#values.set(name, [...values, body.value]);
       this.sent.set(name, { ...sentOf(body), optional });
     };

@@ -35,6 +35,8 @@ export class Trust {
   #learned;
   /** @type {string[]} */
   #related = [];
+  /** @type {Map<string, number>} For each ledger, the number of blocks after the client's newest write. */
+  #written = new Map();
 
   /**
    * @param {Http} http
@@ -81,6 +83,15 @@ export class Trust {
   }
 
   /**
+   * Makes later reads of the present at least as new as a write.
+   *
+   * @param {{ledgerId: string, height: number}} place
+   */
+  wrote({ ledgerId, height }) {
+    this.#written.set(ledgerId, Math.max(this.#written.get(ledgerId) ?? 0, height + 1));
+  }
+
+  /**
    * Fails if an answer without a proof comes from another database. This finds mistakes, not lies.
    *
    * @param {string | undefined} ledger
@@ -124,7 +135,8 @@ export class Trust {
    */
   async ledgers(signal) {
     const given = await this.given();
-    const shared = { http: this.http, store: this.#store, signers: given.signers, threshold: this.#threshold };
+    const memory = { store: this.#store, written: this.#written };
+    const shared = { http: this.http, ...memory, signers: given.signers, threshold: this.#threshold };
     this.#learned ??= await cosignedIfNeeded(async (cosigned) => {
       const layout = await this.#layout(cosigned, signal);
       if (!layout) {

@@ -10,6 +10,8 @@ const SENTENCES = {
   "last-seconds": "With shards, the answer may lack blocks of the last two seconds before its time.",
   transactions: "Each shard answers after its own block. That every transaction is whole is the server's word.",
   conditions: "That the reads and conditions of the write have held is the server's word.",
+  deletes: "A delete has no entry. That its key was absent is the server's word.",
+  "other-writes": "That the batch has no other writes is the server's word.",
 };
 
 /** @typedef {keyof typeof SENTENCES} Unproved */

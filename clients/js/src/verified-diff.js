@@ -4,7 +4,7 @@ import { toBase64 } from "./codec.js";
 import { diffPages, fieldChanges, KINDS, keysOf, plainDiff } from "./diff.js";
 import { RefusedError, UnprovedError } from "./errors.js";
 import { Matcher, Row } from "./find/matcher.js";
-import { parseAt, proveMoment } from "./moment.js";
+import { leaveTimeOpen, parseAt, proveMoment } from "./moment.js";
 import { rangeOf } from "./reads.js";
 import { Prover } from "./receipts.js";
 
@@ -14,7 +14,7 @@ import { Prover } from "./receipts.js";
  * @import { ProvedReads } from "./proved.js"
  * @import { Reads } from "./reads.js"
  * @import { ChangeEvent, ChangeKind, DiffOptions, RecordChange } from "./types.js"
- * @typedef {Pick<Moment, "at" | "heights" | "includes">} State
+ * @typedef {Pick<Moment, "at" | "heights" | "includes"> & {timestamp?: number}} State
  * @typedef {{state: State, time: number, isTimeClaimed: boolean}} Bound an end of the period; its time decides what has expired
  */
 
@@ -45,10 +45,10 @@ export async function* verifiedDiff(reads, proved, options) {
  */
 async function provePeriod(prover, proved, { table, from, to, signal }) {
   const ledgers = await prover.trust.ledgers(signal);
-  const written = await proved?.ownBlocks(signal);
+  await proved?.locateTransactions(signal);
   const asked = [from === undefined ? { micros: 0n } : parseAt(from), parseAt(to)];
   const prove = (/** @type {number} */ i) =>
-    proveMoment(prover, table, { ...asked[i], needsHeights: true }, ledgers, written);
+    proveMoment(prover, table, { ...asked[i], needsHeights: true, proved: !!proved }, ledgers);
   const start = Number(asked[0].micros);
   /** @type {State} The server says that the database is younger than the time. Each entry shows whether it is. */
   const unborn = { at: undefined, heights: new Map(), includes: async ({ timestamp = 0 }) => timestamp <= start };
@@ -69,10 +69,12 @@ async function provePeriod(prover, proved, { table, from, to, signal }) {
   return Promise.all(
     [first, last].map(async (state, i) => {
       const { heights, micros = now } = asked[i];
+      if (!heights || state.timestamp !== undefined) {
+        return { state, time: Number(heights ? state.timestamp : micros), isTimeClaimed: false };
+      }
       const empty = { table, from: state.at, to: state.at, toKey: "\0", signal };
-      const claimed =
-        heights && (await diffPages(prover.trust.http, empty, (page) => [page.object("to").count("time")]).next());
-      return { state, time: Number(claimed ? claimed.value : micros), isTimeClaimed: !!claimed };
+      const claimed = await diffPages(prover.trust.http, empty, (page) => [page.object("to").count("time")]).next();
+      return { state, time: Number(claimed.value), isTimeClaimed: true };
     }),
   );
 }
@@ -84,6 +86,7 @@ class VerifiedDiff {
   #to;
   #options;
   #matcher;
+  #isProved = false;
 
   /**
    * @param {Prover} prover
@@ -149,6 +152,7 @@ class VerifiedDiff {
   async *complete(proved) {
     const { table, pageSize, signal } = this.#options;
     const asked = { table, at: this.#to.state.at, pageSize, signal };
+    this.#isProved = true;
     this.#prover.verdict.unproved.add("erasures");
     if (this.#options.author) {
       await this.#hints().next(); // Only to refuse a name.
@@ -176,7 +180,7 @@ class VerifiedDiff {
   /** @param {{expiresAt?: number}} revision */
   #expiryOf({ expiresAt }) {
     if (expiresAt && (this.#from.isTimeClaimed || this.#to.isTimeClaimed)) {
-      this.#prover.verdict.unproved.add("expiry");
+      leaveTimeOpen(this.#prover, this.#isProved, "expiry");
     }
     return expiresAt ?? Infinity;
   }

@@ -185,8 +185,8 @@ export class Writes {
    * @param {Sent} sent
    * @param {Commit} [claimed] the answer to a batch
    */
-  async prove(prover, sent, claimed) {
-    const proved = await proveWritten(prover, sent, claimed?.ledgerId).catch((error) => {
+  prove(prover, sent, claimed) {
+    return proveWritten(prover, sent, claimed?.ledgerId).catch((error) => {
       if (error instanceof UndeclaredTable && claimed?.existing) {
         const message =
           "the server says that the key already has this value; this request wrote nothing, and nothing is proved";
@@ -196,10 +196,6 @@ export class Writes {
       unknown.transactionId = sent.isTransaction ? sent.id : undefined;
       throw unknown;
     });
-    for (const { ledgerId, height } of proved.written) {
-      await this.#proved?.wrote({ ledgerId, height });
-    }
-    return proved;
   }
 
   /**
@@ -209,6 +205,7 @@ export class Writes {
    * @param {AbortSignal} [signal]
    */
   async done(written, signal) {
+    this.#trust?.wrote(written);
     await this.#proved?.wrote(written, signal);
     await this.#trust?.checkRelated(written.ledgerId, signal).catch((error) => {
       if (error instanceof UnprovedError) {

@@ -3,14 +3,16 @@
 import { Fields, parseJson, toBytes, toText } from "./codec.js";
 import { isMissingRoute, RefusedError, UnprovedError } from "./errors.js";
 import { cosignedIfNeeded, proving } from "./ledger.js";
+import { ProvedReads } from "./proved.js";
 import { equal } from "./verifier/bytes.js";
+import { isPresent } from "./verifier/state.js";
 import { checkWritten, parseWritten } from "./verifier/written.js";
 
 /**
  * @import { Prover } from "./receipts.js"
  * @import { Trust } from "./trust.js"
  * @import { ProvedWrite } from "./types.js"
- * @import { Sent, SentWrite } from "./verifier/written.js"
+ * @import { Part, Sent, SentWrite } from "./verifier/written.js"
  */
 
 const PATH = "ledger/written";
@@ -59,6 +61,9 @@ export async function proveWritten(prover, sent, ledger) {
     await prover.acceptParts(checked.parts, json);
     return checked;
   });
+  if (proved && !proved.whole) {
+    await proveStart(prover, sent, proved.parts[0]);
+  }
   /** @type {ProvedWrite[]} */
   const written = [];
   for (const write of sent.writes) {
@@ -67,9 +72,58 @@ export async function proveWritten(prover, sent, ledger) {
       const { header, blockHash, sequence } = own ?? (await proveExisting(prover, write));
       const place = { ledgerId: header.ledgerId, sequence, height: header.height, timestamp: header.timestamp };
       written.push({ table: write.table, key: write.key, deleted: !write.value, ...place, blockHash, existing: !own });
+    } else {
+      await proveAbsent(prover, write, proved?.parts ?? []);
     }
   }
   return { written, transactionId: proved?.transactionId };
+}
+
+/**
+ * The evidence does not show where the write begins. The bundle of a transaction does, but a batch has none.
+ *
+ * @param {Prover} prover
+ * @param {Sent} sent
+ * @param {Part} shown
+ */
+async function proveStart(prover, { id, isTransaction }, shown) {
+  if (!isTransaction) {
+    prover.verdict.unproved.add("other-writes");
+    return;
+  }
+  const { json, parts } = await prover.bundle(id).catch((error) => {
+    const problem = "the server does not show where the transaction begins: upgrade the server";
+    throw error instanceof RefusedError ? new UnprovedError(problem, "", error) : error;
+  });
+  if (parts[0].first !== shown.first || parts[0].outcome.sequence !== shown.outcome.sequence) {
+    throw new UnprovedError("the transaction has other writes than those that were sent", json);
+  }
+}
+
+/**
+ * A transaction writes nothing for an absent key that it puts and then deletes. Only a proof of state shows that it is absent.
+ *
+ * @param {Prover} prover
+ * @param {SentWrite} write
+ * @param {Part[]} parts
+ */
+async function proveAbsent({ trust, signal, verdict }, { table, key }, parts) {
+  const { id } = await trust.holder(table, key, signal);
+  const outcome = parts.find((part) => part.outcome.header.ledgerId === id)?.outcome;
+  try {
+    const newest = await new ProvedReads(trust).newestOf(key, { table, at: outcome?.header.height, signal });
+    if (!newest || !isPresent(newest, outcome?.header.timestamp ?? Date.now() * 1000)) {
+      return;
+    }
+    if (outcome && newest.sequence < outcome.sequence) {
+      throw new UnprovedError(`a key of table ${table} still has its value, but a delete was sent`, newest.proof.state);
+    }
+  } catch (error) {
+    if (!(error instanceof RefusedError)) {
+      throw error;
+    }
+  }
+  verdict.unproved.add("deletes");
 }
 
 /**

@@ -36,6 +36,8 @@ def row(entry: blockdb.Entry) -> Json:
 
 def read(db: blockdb.Client, question: Json, verdict: blockdb.Verdict) -> Iterator[Json]:
     call, key, table, at = question["call"], question["key"], question["table"], moment(question.get("at"))
+    for each in question["writes"]:
+        db.put(each["key"], each["value"], table=table)
     if question.get("via") == "transaction":
         with db.transaction() as tx:
             entries = [tx.get(key, table=table)] if call == "get" else tx.scan(table=table, prefix=key)
@@ -58,11 +60,11 @@ def read(db: blockdb.Client, question: Json, verdict: blockdb.Verdict) -> Iterat
             yield {"key": key, "value": "erased", "facts": ""}
 
 
-def write(db: blockdb.Client, question: Json) -> Iterator[Json]:
+def write(db: blockdb.Client, question: Json, verdict: blockdb.Verdict) -> Iterator[Json]:
     table, writes = question["table"], question["writes"]
     if question["call"] == "put":
         ttl = timedelta(seconds=writes[0]["seconds"]) or None
-        commit = db.put(writes[0]["key"], writes[0]["value"], table=table, ttl=ttl, verify=True)
+        commit = db.put(writes[0]["key"], writes[0]["value"], table=table, ttl=ttl, verdict=verdict)
     elif question["call"] == "batch":
         operations = [
             blockdb.Put(each["key"], each["value"], table=table)
@@ -70,11 +72,14 @@ def write(db: blockdb.Client, question: Json) -> Iterator[Json]:
             else blockdb.Delete(each["key"], table=table)
             for each in writes
         ]
-        commit = db.batch(operations, verify=True)
+        commit = db.batch(operations, verdict=verdict)
     else:
-        with db.transaction(verify=True) as transaction:
+        with db.transaction(verdict=verdict) as transaction:
             for each in writes:
-                transaction.put(each["key"], each["value"], table=table)
+                if each["value"]:
+                    transaction.put(each["key"], each["value"], table=table)
+                else:
+                    transaction.delete(each["key"], table=table)
         assert transaction.result
         commit = transaction.result
     for place in commit.places:
@@ -110,10 +115,11 @@ def run(db: blockdb.Client, question: Json) -> Json:
     rows: list[Json] = []
     verdict = blockdb.Verdict()
     end, message = "ANSWER", ""
+    writes = question["call"] in ("put", "batch", "transaction")
     try:
-        rows.extend(write(db, question) if question["writes"] else read(db, question, verdict))
+        rows.extend((write if writes else read)(db, question, verdict))
     except Exception as error:
-        end = end_of(error, bool(question["writes"]))
+        end = end_of(error, writes)
         message = traceback.format_exc(-2) if end == "CRASH" else repr(error)
     return {"end": end, "rows": rows, "unproved": sorted(verdict.unproved), "message": message}
 

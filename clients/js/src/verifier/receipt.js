@@ -30,7 +30,7 @@ const FIELDS = [
 ];
 
 /** @param {Uint8Array} bytes */
-function parseHeader(bytes) {
+export function parseHeader(bytes) {
   must(bytes.length === 112 && hex(bytes.subarray(0, 3)) === "424442", "the header is not that of a block");
   must(bytes[3] === 1, `the block has version ${bytes[3]}, which this verifier does not know`);
   const header = {

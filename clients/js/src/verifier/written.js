@@ -2,11 +2,11 @@
 
 import { checkAdjacent, checkBundle, PLAIN_COMMIT, parseBundle } from "./bundle.js";
 import { base64, equal, hex, utf8 } from "./bytes.js";
-import { checkParsed, mustBeValueOf, parseReceipt } from "./receipt.js";
+import { checkParsed, mustBeValueOf, parseEntry, parseReceipt } from "./receipt.js";
 import { must } from "./refused.js";
 
 /**
- * One put or delete. `optional`: the delete of a key that the same transaction has put, which may leave no entry.
+ * One put or delete. `optional`: the delete of a key that the same transaction has put first, which may leave no entry.
  *
  * @typedef {{table: string, key: Uint8Array, value: Uint8Array | null, ttlSeconds?: number, optional?: boolean}} SentWrite
  */
@@ -29,9 +29,10 @@ import { must } from "./refused.js";
 const LIFETIME_TOLERANCE = 60_000_000;
 
 /** @param {Record<string, unknown>} fields the object `written` of an answer */
-export function parseWritten({ parts, request, salts }) {
-  must(Array.isArray(salts), "salts is not a list");
-  const bundle = JSON.stringify({ bundle: 1, parts });
+export function parseWritten({ parts, request, salts, start }) {
+  must(Array.isArray(salts) && Array.isArray(parts), "salts or parts is not a list");
+  const { previous, path } = Object(start ?? parts[0]);
+  const bundle = JSON.stringify({ bundle: 1, parts: [{ ...parts[0], previous, path }, ...parts.slice(1)] });
   return {
     bundle,
     parts: parseBundle(bundle),
@@ -41,19 +42,22 @@ export function parseWritten({ parts, request, salts }) {
 }
 
 /**
- * The parts, and the entry that closes the write: the only one that its author's random id is in.
+ * The parts, and the entry that closes the write: the only one that its author's random id is in. `whole` says whether it is
+ * shown that the write has no earlier entries.
  *
  * @param {Written} written
  * @param {Key[][]} signers
  * @param {number} threshold
- * @returns {Promise<{parts: Part[], closing: Part["outcome"], transactionId?: string}>}
+ * @returns {Promise<{parts: Part[], closing: Part["outcome"], whole: boolean, transactionId?: string}>}
  */
 async function checkParts({ bundle, parts: [home, ...others], request }, signers, threshold) {
   const outcome = await checkParsed(home.receipt, signers, threshold);
   if (outcome.table !== "_tx" || (outcome.value && utf8(outcome.value, "the outcome") === PLAIN_COMMIT)) {
     must(others.length === 0 && !request && !outcome.joined, "something follows the end of the batch");
     const { entries } = await checkAdjacent(home, outcome);
-    return { parts: [{ outcome, entries, first: outcome.sequence - entries.length }], closing: outcome };
+    must(!home.previous || !parseEntry(home.previous).joined, "the write has an earlier entry that was not sent");
+    const whole = home.previous !== null || home.receipt.index === entries.length;
+    return { parts: [{ outcome, entries, first: outcome.sequence - entries.length }], closing: outcome, whole };
   }
   const parts = await checkBundle(bundle, signers, threshold);
   const closing = request ? await checkParsed(request, signers, threshold) : outcome;
@@ -63,7 +67,7 @@ async function checkParts({ bundle, parts: [home, ...others], request }, signers
       (outcome.joined && closing.blockHash === outcome.blockHash && closing.sequence === outcome.sequence + 1),
     "the request does not follow the commit",
   );
-  return { parts, closing, transactionId: utf8(outcome.key, "the id of the transaction") };
+  return { parts, closing, whole: true, transactionId: utf8(outcome.key, "the id of the transaction") };
 }
 
 /** @param {{table: string, key: Uint8Array}} write */
@@ -78,7 +82,7 @@ const nameOf = ({ table, key }) => `${hex(key)} ${table}`;
  * @param {number} threshold
  */
 export async function checkWritten(written, sent, signers, threshold) {
-  const { parts, closing, transactionId } = await checkParts(written, signers, threshold);
+  const { parts, closing, whole, transactionId } = await checkParts(written, signers, threshold);
   const [table, key] = sent.isTransaction ? ["_tx", sent.id] : ["_requests", `${closing.author}\0${sent.id}`];
   must(
     closing.table === table && equal(closing.key, new TextEncoder().encode(key)),
@@ -110,5 +114,5 @@ export async function checkWritten(written, sent, signers, threshold) {
     );
     places.set(write, place);
   }
-  return { parts, places, transactionId };
+  return { parts, places, whole, transactionId };
 }

@@ -413,8 +413,8 @@ class Client:
             if where:
                 raise unprovable("conditions", "test the values yourself, or pass verify=False")
             self._proved.locate_transactions()
-            return VerifiedDiff(prover, query).complete(self._proved)
-        return VerifiedDiff(prover, query).listed() if prover else query.changes(self._plain, {})
+            return VerifiedDiff(prover, query, proved=True).complete(self._proved)
+        return VerifiedDiff(prover, query, proved=False).listed() if prover else query.changes(self._plain, {})
 
     def diff_totals(
         self,

@@ -8,13 +8,16 @@ from functools import cached_property
 from . import _verifier as verifier
 from ._ledger import Ledger, blocks_of
 from ._model import At, Entry, now, to_micros, to_time
-from ._proofs import proving
+from ._proofs import ledger_id, proving
 from ._prover import Prover
 from ._verifier import Checkpoint, require
 from ._wire import Fields, Request, lacks_route, refusal
 from .errors import RefusedError, UnprovedError
 
 SHARD_SLACK = timedelta(seconds=2)  # With shards, the cut of a time may drop the blocks of this long.
+
+_Header = tuple[verifier.Header, list[bytes]]  # With its path to the checkpoint.
+_Times = tuple[datetime | None, datetime | None]
 
 
 @dataclass(frozen=True)
@@ -81,30 +84,47 @@ class _Shown:
         block, following = (None if each is None else json.dumps(each, default=float) for each in receipts)
         return _Shown(fields.required("height", int), Checkpoint(fields.required("checkpoint", str)), block, following)
 
-    def check_time(self, asked: datetime, slack: timedelta, keyring: verifier.Keyring) -> None:
-        """Block times never go back, so a block and the next one enclose a time."""
+    def times(self, headers: list[_Header], keyring: verifier.Keyring) -> _Times:
+        """The times of its block and of the next one, by their receipts or else by their headers."""
+        size, ledger = self.checkpoint.tree_size, ledger_id(self.checkpoint.origin)
 
-        def time_of(text: str, height: int) -> datetime:
-            receipt = verifier.Receipt(text, keyring)
-            require(receipt.checkpoint.note == self.checkpoint.note, "a block has another checkpoint than the moment")
-            require(receipt.header.height == height, f"it shows block {receipt.header.height} in place of {height}")
-            return to_time(receipt.header.timestamp)
+        def time_of(text: str | None, height: int) -> datetime | None:
+            if text:
+                receipt = verifier.Receipt(text, keyring)
+                require(receipt.checkpoint.note == self.checkpoint.note, "a block has another checkpoint")
+                require(receipt.header.height == height, f"it shows block {receipt.header.height} in place of {height}")
+                return to_time(receipt.header.timestamp)
+            for header, path in headers:
+                if (header.ledger_id, header.height) == (ledger, height):
+                    holds = verifier.inclusion_holds(header.hash, height, size, path, self.checkpoint.root)
+                    require(holds, f"the header of block {height} is not in its checkpoint")
+                    return to_time(header.timestamp)
+            return None
 
-        if self.block:
-            in_time = time_of(self.block, self.height) <= asked
-            require(in_time or self.height == 0, f"block {self.height} is later than the time")
-        if self.next:
-            later = time_of(self.next, self.height + 1) + slack > asked
-            require(later, f"block {self.height + 1} is not later than the time")
+        return time_of(self.block, self.height), time_of(self.next, self.height + 1)
+
+
+def _read_header(fields: Fields) -> _Header:
+    header = verifier.Header(verifier.canonical_base64(fields.required("header", str), "header"))
+    return header, verifier.hashes({"block_path": fields.required("block_path", list)}, "block_path")
+
+
+def leave_time_open(prover: Prover, proved: bool, word: str = "time") -> None:
+    """A caller who has asked for a proof gets an error instead."""
+    if proved:
+        raise UnprovedError("the server does not show the headers that prove the time of a block: upgrade the server")
+    prover.verdict.unproved.add(word)
 
 
 class Moment:
     """The state that a read is about, shown to exist and compared with the question."""
 
-    def __init__(self, prover: Prover, table: str, asked: Asked, used: list[Ledger], *, cut: bool = False) -> None:
-        """`used` are the ledgers that hold the answer. With `cut`, also the present of several gets heights."""
+    def __init__(self, prover: Prover, table: str, asked: Asked, used: list[Ledger], *, proved: bool = False) -> None:
+        """`used` hold the answer. With `proved`, a time must be proved, and the present of several gets heights."""
         self.heights: dict[str, int] = {}
         """By ledger id, in the order of the shards. Empty for the present, as each proof shows it."""
+        self._times: list[datetime | None] = []  # Of each ledger's block, once the server was asked.
+        self._proved = proved
         self._prover = prover
         self._table = table
         self._asked = asked
@@ -115,7 +135,7 @@ class Moment:
             self._check_exists(used, asked.heights)
         elif asked.heights and len(asked.heights) != len(self._all):
             raise ValueError(f"at needs one height for each shard: {len(self._all)}, not {len(asked.heights)}")
-        elif asked.parameter or (cut and len(used) > 1):
+        elif asked.parameter or (proved and len(used) > 1):
             self._ask()
         if len(used) > 1:
             prover.verdict.unproved.add("transactions")
@@ -140,9 +160,18 @@ class Moment:
     def with_heights(self) -> "Moment":
         """Also the present of one ledger gets a height."""
         if not self.heights:
-            self._prover.trust.caught_up(self._all, self._prove)
+            self._ask()
+            if not self.heights:
+                raise UnprovedError("the server cannot name its newest block: upgrade the server")
             self._prover.verdict.heights.update(self.heights)
         return self
+
+    def timestamp(self) -> datetime | None:
+        """The time of the newest block of some heights. None unless the server shows their headers."""
+        if not self._times and len(self._all) == 1:
+            self._ask()
+        shown = [time for time in self._times if time]
+        return max(shown) if len(shown) == len(self._all) else None
 
     def includes(self, entry: Entry) -> bool:
         """Whether an entry that has a receipt belongs to this state."""
@@ -196,52 +225,59 @@ class Moment:
 
         heights = self._asked.heights
         if self._asked.time:
+            leave_time_open(self._prover, self._proved)
             query = {"table": self._table, "limit": 1, "keys_only": True, "at": self._asked.parameter}
             heights = self._prover.trust.transport.call(Request("scan", query), read)
-            self._prover.verdict.unproved.add("time")
         self._check_exists(self._all, heights)
         self._late_ids = None if len(self._all) > 1 else []
 
     def _prove(self, cosigned: bool) -> None:
-        def read(body: bytes) -> tuple[str, list[_Shown], list[str]]:
+        def read(body: bytes) -> tuple[str, list[_Shown], list[_Header], list[str]]:
             answer = Fields.of_success(body)
             late = answer.required("late", list)
             require(all(isinstance(each, str) and each.isascii() for each in late), "late is no list of ids")
-            return body.decode(), list(map(_Shown.read, answer.objects("ledgers"))), late
+            headers = answer.objects("headers") if answer.optional("headers", list) else []
+            shown = list(map(_Shown.read, answer.objects("ledgers")))
+            return body.decode(), shown, list(map(_read_header, headers)), late
 
         floors = [ledger.floor() for ledger in self._all]
         request = Request("ledger/moment", {"table": self._table, "at": self._asked.parameter, "cosigned": cosigned})
-        text, shown, late = self._prover.trust.transport.send(request, read)
+        text, shown, headers, late = self._prover.trust.transport.send(request, read)
+        times: list[_Times] = []
         with proving("the moment", text):
             require(len(shown) == len(self._all), f"it has {len(shown)} ledgers, and the database {len(self._all)}")
             for ledger, one, floor in zip(self._all, shown, floors, strict=True):
                 ledger.check_signed(one.checkpoint, text)
                 ledger.check_not_older(one.checkpoint, floor)
-                self._compare(ledger, one, blocks_of(floor))
+                times.append(one.times(headers, self._prover.trust.keyring()))
+                self._compare(ledger, one, times[-1], blocks_of(floor))
         for ledger, one in zip(self._all, shown, strict=True):
             self._prover.accept(ledger, one.checkpoint)
             self.heights[ledger.id] = one.height
-        self._late_ids = late
+        self._late_ids, self._times = late, [block for block, _ in times]
         if self._asked.time:
-            self._describe_time([shown[ledger.shard] for ledger in self._used])
+            self._describe_time([(shown[ledger.shard], times[ledger.shard]) for ledger in self._used])
 
-    def _compare(self, ledger: Ledger, shown: _Shown, floor: int) -> None:
+    def _compare(self, ledger: Ledger, shown: _Shown, times: _Times, floor: int) -> None:
         asked, height = self._asked, shown.height
         require(height < shown.checkpoint.tree_size, f"block {height} is not within the checkpoint")
         if asked.time:
             slack = SHARD_SLACK if len(self._all) > 1 else timedelta(0)
-            shown.check_time(asked.time, slack, self._prover.trust.keyring())
+            block, following = times  # Block times never go back, so these two enclose the time.
+            require(not block or block <= asked.time or height == 0, f"block {height} is later than the time")
+            require(not following or following + slack > asked.time, f"block {height + 1} is not later than the time")
         elif asked.heights:
             wanted = asked.heights[ledger.shard]
             require(height == wanted, f"it is about block {height}, not {wanted}")
         else:
             require(height + 1 >= floor, f"it is too old: it has {height + 1} blocks, and {floor} are needed")
 
-    def _describe_time(self, used: list[_Shown]) -> None:
+    def _describe_time(self, used: list[tuple[_Shown, _Times]]) -> None:
         unproved = self._prover.verdict.unproved
-        for shown in used:
-            if not (shown.block and shown.next):
-                is_last = shown.block and shown.height + 1 == shown.checkpoint.tree_size
-                unproved.add("later-block" if is_last else "time")
+        for shown, (block, following) in used:
+            if block and shown.height + 1 == shown.checkpoint.tree_size:
+                unproved.add("later-block")
+            elif not (block and following):
+                leave_time_open(self._prover, self._proved)
         if len(self._all) > 1:
             unproved.add("last-seconds")

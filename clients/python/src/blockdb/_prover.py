@@ -52,7 +52,7 @@ class Prover:
         ledger = system or self.trust.holder(table, key)
 
         def prove(cosigned: bool) -> Receipt | None:
-            before = ledger.floor() if sequence is None else ledger.remembered()
+            before = ledger.floor()
             query = {"sequence": sequence, "ledger": system and system.parameter, "cosigned": cosigned}
             served = unless_absent(lambda: self._fetch(about_key("receipt", table, key, **query)))
             if served is None:

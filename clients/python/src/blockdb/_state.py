@@ -75,6 +75,11 @@ class ProvedReads:
             raise without_value(found[0])
         return found[0] if found else None
 
+    def newest(self, prover: Prover, table: str, key: bytes, asked: Asked) -> Entry | None:
+        """The newest revision of a key, also if it is a delete or has expired."""
+        found = list(self._read(prover, _question(table, "key", key), asked, f"key/{escaped(key)}", {}, True))
+        return found[0] if found else None
+
     def history(self, prover: Prover, table: str, key: bytes, asked: Asked, page_size: int | None) -> Iterator[Entry]:
         return self._read(prover, _question(table, "history", key), asked, f"history/{escaped(key)}", _limit(page_size))
 
@@ -102,7 +107,7 @@ class ProvedReads:
         ledgers = [trust.holder(question.table, question.key)] if question.of_one_key else trust.ledgers()
         if not asked.heights and not question.at_least:
             self.locate_transactions()
-        moment = Moment(prover, question.table, asked, ledgers, cut=True)
+        moment = Moment(prover, question.table, asked, ledgers, proved=True)
         if moment.heights:
             question.at = [moment.heights[ledger.id] + 1 for ledger in ledgers]
         elif not question.at_least:

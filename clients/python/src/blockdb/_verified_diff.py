@@ -8,7 +8,7 @@ from datetime import datetime
 from ._diff import ChangeEvent, ChangeKind, DiffQuery, RecordChange
 from ._listing import Range
 from ._model import EPOCH, Entry, now, to_time
-from ._moment import Asked, Moment
+from ._moment import Asked, Moment, leave_time_open
 from ._prover import Prover, exists
 from ._reads import PlainReads
 from ._state import ProvedReads
@@ -21,8 +21,9 @@ EVENTS_MAX = 100
 class VerifiedDiff:
     """One call. It begins with the proofs of its two moments."""
 
-    def __init__(self, prover: Prover, query: DiffQuery) -> None:
+    def __init__(self, prover: Prover, query: DiffQuery, *, proved: bool) -> None:
         self._prover, self._query, self._table = prover, query, query.keys.table
+        self._proved = proved
         self._plain = PlainReads(prover.trust.transport)
         since = query.since or Asked(time=EPOCH)
         try:
@@ -35,18 +36,24 @@ class VerifiedDiff:
         self._heights = self._start.heights if self._start else {}
         if any(height > self._end.heights[ledger] for ledger, height in self._heights.items()):
             raise ValueError("the period ends before it begins: since must be the earlier moment")
-        self._start_time, self._end_time = self._time_of(since), self._time_of(query.until)
-        self._is_time_claimed = bool(since.heights or query.until.heights)
+        self._is_time_claimed = False
+        self._start_time, self._end_time = self._time_of(since, self._start), self._time_of(query.until, self._end)
 
     def _moment(self, asked: Asked) -> Moment:
-        return Moment(self._prover, self._table, asked, self._prover.trust.holders(self._table)).with_heights()
+        holders = self._prover.trust.holders(self._table)
+        return Moment(self._prover, self._table, asked, holders, proved=self._proved).with_heights()
 
-    def _time_of(self, asked: Asked) -> datetime:
+    def _time_of(self, asked: Asked, moment: Moment | None) -> datetime:
         def read(page: Fields) -> list[datetime]:
             return [to_time(Fields(page.required("to", dict)).required("time", int))]
 
+        if not (moment and asked.heights):
+            return asked.time or now()
+        if shown := moment.timestamp():
+            return shown
+        self._is_time_claimed = True
         nothing = DiffQuery(Range(self._table, stop=b"\0"), asked, asked)
-        return next(nothing.pages(self._plain, read, {})) if asked.heights else asked.time or now()
+        return next(nothing.pages(self._plain, read, {}))
 
     def _is_before(self, entry: Entry) -> bool:
         return self._start.includes(entry) if self._start else (entry.timestamp or EPOCH) <= self._start_time
@@ -98,7 +105,7 @@ class VerifiedDiff:
 
     def _note_expiry(self, entry: Entry) -> None:
         if entry.expires_at and self._is_time_claimed:
-            self._prover.verdict.unproved.add("expiry")
+            leave_time_open(self._prover, self._proved, "expiry")
 
     def _derive(self, key: bytes, sequences: Iterable[int | None]) -> RecordChange | None:
         """What the receipts of some revisions show; None if that is no change that was asked for."""

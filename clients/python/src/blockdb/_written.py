@@ -2,14 +2,17 @@
 
 import json
 import time
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any
 
 from . import _verifier as verifier
 from ._model import DEFAULT, Commit, Delete, Place, Put, to_bytes, to_time
+from ._moment import Asked
 from ._proofs import proving
-from ._prover import Prover, checkpoints_in
+from ._prover import Prover, checkpoints_in, exists, unproved
+from ._state import ProvedReads
 from ._trust import Trust
 from ._verifier import Checkpoint, Part, Placed, Receipt, require
 from ._wire import Fields, Request, lacks_route, refusal
@@ -62,7 +65,10 @@ class _Evidence:
         fields = Fields(json.loads(body)["written"])  # Without decimals, so that its receipts can be written again.
         parts, request = fields.required("parts", list), fields.optional("request", dict)
         require(parts, "it has no part")
-        return _Evidence(body.decode(), parts, request, fields.required("salts", list), checkpoints_in(parts))
+        checkpoints, start = checkpoints_in(parts), fields.optional("start", dict)
+        if start is not None:
+            parts[0] |= {"previous": start.get("previous"), "path": start.get("path")}
+        return _Evidence(body.decode(), parts, request, fields.required("salts", list), checkpoints)
 
     def checked(self, keyring: verifier.Keyring) -> tuple[list[Part], Receipt]:
         """Steps 1 and 2: the parts, and the closing entry."""
@@ -151,6 +157,10 @@ class WriteCheck:
         }
         if evidence:
             self._prover.accept_parts(parts, evidence.text)
+            if not parts[0].shows_start:
+                self._prove_start(parts[0], random_id if is_transaction else None)
+        for name in self._sent.keys() - places.keys():
+            self._prove_absent(*name, parts)
         return _commit(places, own, parts[0] if parts else None, is_transaction) if places else None
 
     def _compare(self, parts: list[Part], salts: list[Any]) -> dict[Name, Placed]:
@@ -174,6 +184,30 @@ class WriteCheck:
             )
             own[name] = placed
         return own
+
+    def _prove_start(self, shown: Part, transaction_id: str | None) -> None:
+        """The evidence does not show where the write begins. The bundle of a transaction does, but a batch has none."""
+        if transaction_id is None:
+            self._prover.verdict.unproved.add("other-writes")
+            return
+        try:
+            text, (home, *_) = self._prover.bundle(transaction_id)
+        except RefusedError as error:
+            raise UnprovedError("the server does not show where the transaction begins: upgrade the server") from error
+        if (home.first, home.receipt.sequence) != (shown.first, shown.receipt.sequence):
+            raise UnprovedError("the transaction has other writes than those that were sent", text)
+
+    def _prove_absent(self, table: str, key: bytes, parts: list[Part]) -> None:
+        """Step 7: an absent key that is put and then deleted gets no entry. Only a proof of state shows it absent."""
+        trust = self._prover.trust
+        part = next((each for each in parts if each.header.ledger_id == trust.holder(table, key).id), None)
+        with suppress(RefusedError):
+            newest = ProvedReads(trust).newest(Prover(trust), table, key, Asked((part.header.height,) if part else ()))
+            if newest is None or not exists(newest, to_time(part.header.timestamp) if part else None):
+                return
+            if part and (newest.sequence or 0) < part.receipt.sequence:
+                raise unproved(f"{key[:100]!r} in table {table!r} still has its value, but a delete was sent", newest)
+        self._prover.verdict.unproved.add("deletes")
 
     def _existing(self, name: Name, sent: _Sent) -> Placed:
         """Step 6: a put adds no entry if its write-once key has the value. Elsewhere that could be an old one."""

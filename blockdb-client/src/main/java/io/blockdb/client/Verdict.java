@@ -44,7 +44,11 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
         /** A moment was given as a height, and its time decides what had expired. */
         EXPIRY("Not proved: the time of the block, which decides what had expired."),
         /** A field of the conditions was missing or of another type in some values, or the server does not say so. */
-        GAPS("Not proved: what the conditions would say about the values that they could not compare.");
+        GAPS("Not proved: what the conditions would say about the values that they could not compare."),
+        /** A transaction has put and then deleted a key, which has no entry, and no proof of state shows it absent. */
+        DELETES("Not proved: a delete that has no entry. That its key was absent is the server's word."),
+        /** The server does not show the entry before a batch, as it may not to a caller who cannot read that. */
+        OTHER_WRITES("Not proved: that the batch has no other writes.");
 
         private final String sentence;
 

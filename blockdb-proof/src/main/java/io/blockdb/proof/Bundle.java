@@ -39,6 +39,24 @@ public record Bundle(List<Part> parts) {
             return new Part(other, previous, entries, path);
         }
 
+        /** The sequence at which its writes begin. */
+        public long firstSequence() {
+            return outcome.sequence() - entries.size();
+        }
+
+        /**
+         * The same part, which also shows the entry before its writes.
+         *
+         * @param before a valid receipt of that entry
+         */
+        public Part withPrevious(Receipt before) {
+            long size = outcome.blockHeader().entryCount();
+            // Each set bit of an index stands for one subtree to the left of it.
+            List<Hash> wider = new InclusionProof(before.entryIndex(), size, before.entryPath()).leftSiblings();
+            wider.addAll(path.subList(Long.bitCount(before.entryIndex() + 1), path.size()));
+            return new Part(outcome, before.entry(), entries, wider);
+        }
+
         /**
          * Builds a part.
          *

@@ -79,15 +79,16 @@ public final class BundleVerifier {
 
     /**
      * Checks that the entries of a part, and then its outcome, end one batch. The outcome may be of any table. That the
-     * batch has no earlier entries is not proved.
+     * batch has no earlier entries is proved only if it begins its block, or if the part has {@code previous}.
      *
      * @throws ProofException if the part is not valid; it names the failed step
      */
     public static ProvedTransaction.Part verifyBatch(Bundle.Part part, Keyring keys) throws ProofException {
         ProvedEntry last = ReceiptVerifier.verify(part.outcome(), keys.of(part.outcome()));
         require(!last.joinedToNext(), "the batch goes on after the outcome");
-        require(part.previous() == null, "previous must be null");
+        byte[] previous = part.previous();
         try {
+            require(previous == null || !Bundle.leaf(previous).joined(), "the batch has an earlier entry");
             List<EntryLeaf> entries = joinedEntries(part);
             checkPositions(part);
             return new ProvedTransaction.Part(last, entries);

@@ -2,6 +2,7 @@ package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 
 /**
@@ -41,6 +42,20 @@ public record InclusionProof(long index, long size, List<Hash> path) {
             at /= 2;
         }
         return new InclusionProof(index, size, path);
+    }
+
+    /** The hashes of a valid path that are to the left of the leaf, from left to right. */
+    List<Hash> leftSiblings() {
+        List<Hash> left = new ArrayList<>();
+        Iterator<Hash> siblings = path.iterator();
+        for (long at = index, last = size - 1; last > 0; at /= 2, last /= 2) {
+            if (at % 2 == 1) {
+                left.add(0, siblings.next());
+            } else if (at < last) {
+                siblings.next();
+            }
+        }
+        return left;
     }
 
     /** Whether this proves that the tree with this root contains {@code leafHash} at the index (RFC 9162, 2.1.3.2). */

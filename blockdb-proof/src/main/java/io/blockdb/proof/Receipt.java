@@ -214,6 +214,19 @@ public record Receipt(
                 checkpoint);
     }
 
+    /**
+     * The header of a receipt that is known to be valid.
+     *
+     * @throws IllegalStateException if it is none
+     */
+    public BlockHeader blockHeader() {
+        try {
+            return BlockHeader.parse(header, 0, header.length);
+        } catch (MalformedException e) {
+            throw new IllegalStateException("the receipt has an invalid header: " + e.getMessage(), e);
+        }
+    }
+
     /** Removes the value. The receipt then proves the entry, but not the value. */
     public Receipt withheld() {
         return new Receipt(

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Author;
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.KeyMap;
 import io.blockdb.db.commit.ReadRanges;
@@ -66,6 +67,7 @@ public final class Transaction implements AutoCloseable {
 
     private Author author = Author.NONE;
     private List<Condition.Unchanged> rights = List.of();
+    private boolean verified;
     private boolean ended;
 
     /** Whether the transaction has ended, and its locks wait for {@link #again}. */
@@ -110,6 +112,18 @@ public final class Transaction implements AutoCloseable {
     /** Names the end user of the entries, as {@link WriteBatch#onBehalfOf(String, String)}. */
     public Transaction onBehalfOf(String endUser, @Nullable String reference) {
         this.author = Author.onBehalfOf(endUser, reference).through(author.principal());
+        return this;
+    }
+
+    /**
+     * Says whether the author will verify the commit. The entry before it shows where it begins, so {@link #commitAsync}
+     * then lets it follow no entry of another author in its block.
+     *
+     * @hidden
+     */
+    @Internal
+    public Transaction verified(boolean willBe) {
+        this.verified = willBe;
         return this;
     }
 
@@ -450,7 +464,8 @@ public final class Transaction implements AutoCloseable {
             WriteBatch batch = batch();
             committed = batch == null
                     ? CompletableFuture.completedFuture(null)
-                    : lockAll(written().iterator()).thenCompose(locks -> transactions.commitAsync(batch, answers));
+                    : lockAll(written().iterator())
+                            .thenCompose(locks -> transactions.commitAsync(batch, verified, answers));
         } catch (IOException | RuntimeException e) {
             committed = CompletableFuture.failedFuture(e);
         }

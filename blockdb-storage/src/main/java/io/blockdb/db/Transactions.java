@@ -346,13 +346,13 @@ public final class Transactions {
         }
         return inTime(locks.awaitUnlocked(targets(batch.operations())))
                 // Not on the thread that released the lock: it has its own work to do.
-                .thenComposeAsync(unlocked -> commitAsync(batch, answers), answers);
+                .thenComposeAsync(unlocked -> commitAsync(batch, false, answers), answers);
     }
 
     /** Writes the batch of a transaction, which has all locks that it needs. */
-    CompletableFuture<Commit> commitAsync(WriteBatch batch, Executor answers) {
+    CompletableFuture<Commit> commitAsync(WriteBatch batch, boolean verified, Executor answers) {
         try {
-            return writePath.writeAsync(batch, answers);
+            return writePath.writeAsync(batch, verified, answers);
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }

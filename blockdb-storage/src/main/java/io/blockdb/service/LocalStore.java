@@ -100,7 +100,8 @@ public final class LocalStore implements HostedStore {
             BlockDb db = replica.database();
             Transactions all = db.transactions();
             Transaction begun = options.readOnly() ? all.beginReadOnly() : id == null ? all.begin() : all.begin(id);
-            return CompletableFuture.completedFuture(new LocalTx(replica, db, begun.author(options.author())));
+            return CompletableFuture.completedFuture(
+                    new LocalTx(replica, db, begun.author(options.author()).verified(options.verified())));
         });
     }
 

@@ -25,8 +25,14 @@ public interface Tx {
      * @param author the author of its entries, or an empty string. A server takes only its end user and reference
      * @param readOnly whether it only reads. Then it may read any amount
      * @param consistency how current its first reads are. Its commit is checked against the newest state in any case
+     * @param verified whether its author will verify the commit, and so must be able to see where it begins
      */
-    record Options(@Nullable String id, String author, boolean readOnly, Consistency consistency) {}
+    record Options(@Nullable String id, String author, boolean readOnly, Consistency consistency, boolean verified) {
+        /** A transaction whose commit nobody verifies. */
+        public Options(@Nullable String id, String author, boolean readOnly, Consistency consistency) {
+            this(id, author, readOnly, consistency, false);
+        }
+    }
 
     /** A point in a transaction. */
     @FunctionalInterface

@@ -25,6 +25,7 @@ import io.blockdb.proof.ProofException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.WriteResult;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -82,9 +83,18 @@ final class CheckedDatabase {
         } catch (IllegalArgumentException e) {
             throw new UsageException("--verifier-key: " + e.getMessage());
         }
+        if (db instanceof RemoteDatabase server) {
+            server.ownWrites().forEach(this::wrote);
+        }
         if (!trusted.all().get(0).equals(first)) {
             throw new IOException("the server lists the keys of ledger " + first + ", which is not its first shard");
         }
+    }
+
+    /** Makes this command's reads at least as new as an earlier write of its session. */
+    private void wrote(WriteResult written) {
+        LedgerId ledger = VerifiedWrite.ledger(written);
+        trusted.wrote(ledger == null ? first : ledger, written.commit().height(), written.transaction());
     }
 
     private static HttpProofs proofs(RemoteDatabase server) {

@@ -136,14 +136,13 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Proo
 
     @Override
     public MomentProof moment(TableName table, AsOf asOf) {
-        return read(() -> new MomentProof(
-                List.of(evidence()
-                        .moment(
-                                db.read(asOf.point()).cut().height(0),
-                                asOf.point().micros(),
-                                false,
-                                ReceiptRights.ALL)),
-                List.of()));
+        // A block that is fixed shows its time in answer to any time.
+        boolean fixed = !asOf.heights().isEmpty();
+        Long micros = fixed ? Long.valueOf(0) : asOf.point().micros();
+        return read(() -> {
+            long height = db.read(asOf.point()).cut().height(0);
+            return new MomentProof(List.of(evidence().moment(height, micros, fixed, ReceiptRights.ALL)), List.of());
+        });
     }
 
     @Override
@@ -157,12 +156,23 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Proo
                         .ofRequest(
                                 onBehalfOf.through(db.author()).toString(),
                                 requestId.getBytes(StandardCharsets.UTF_8))))
+                .map(this::withStart)
                 .orElse(null);
     }
 
     @Override
     public @Nullable WriteProof transaction(String id) {
-        return read(() -> Optional.ofNullable(evidence().ofTransaction(id))).orElse(null);
+        return read(() -> Optional.ofNullable(evidence().ofTransaction(id)))
+                .map(this::withStart)
+                .orElse(null);
+    }
+
+    private WriteProof withStart(WriteProof proof) {
+        Bundle.Part part = proof.parts().get(0);
+        return proof.showsStart()
+                ? proof
+                : new WriteProof(
+                        List.of(part.withPrevious(receipt(null, part.firstSequence() - 1))), null, proof.salts());
     }
 
     /** A cursor is the first key of its page. */

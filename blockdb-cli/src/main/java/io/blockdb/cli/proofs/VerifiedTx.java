@@ -67,7 +67,11 @@ record VerifiedTx(Tx plain, String id, CliSession session, CheckedDatabase check
         } catch (OutcomeUnknownException e) {
             throw CheckedDatabase.unproved(session, e);
         }
-        if (proved == null || proved.entries().isEmpty()) {
+        if (proved == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (proved.entries().isEmpty()) {
+            VerifiedWrite.print(session, checked, "The ledger needs no entry for what was sent", proved);
             return CompletableFuture.completedFuture(null);
         }
         WriteResult result = VerifiedWrite.report(session, checked, proved);

@@ -10,6 +10,7 @@ import io.blockdb.cli.remote.RemoteStore;
 import io.blockdb.client.OutcomeUnknownException;
 import io.blockdb.client.ProvedCommit;
 import io.blockdb.client.RefusedException;
+import io.blockdb.client.Verdict.Caveat;
 import io.blockdb.client.trust.WriteCheck;
 import io.blockdb.client.wire.TxCalls;
 import io.blockdb.db.Commit;
@@ -23,6 +24,7 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -123,16 +125,16 @@ public final class VerifiedWrite {
 
     /** Prints the verdict of a write, and returns the place of its first new entry. */
     static WriteResult report(CliSession session, CheckedDatabase checked, ProvedCommit proved) throws IOException {
-        checked.remember();
         ProvedCommit.Place place = proved.entries().stream()
                 .filter(each -> !each.existing())
                 .findFirst()
                 .orElse(proved.entries().get(0));
-        CheckedDatabase.print(
+        print(
                 session,
+                checked,
                 (proved.existing() ? "The ledger had this already" : "The ledger has what was sent") + ", at sequence "
                         + place.sequence() + " in block " + CountFormat.format(place.height()),
-                proved.verdict());
+                proved);
         Commit commit = new Commit(
                 place.sequence(),
                 proved.entries().size(),
@@ -143,7 +145,20 @@ public final class VerifiedWrite {
         return new WriteResult(commit, place.ledger().toString(), proved.transaction());
     }
 
-    private static @Nullable LedgerId ledger(WriteResult hint) {
+    /** A write with a part that could not be checked gets no tick. */
+    static void print(CliSession session, CheckedDatabase checked, String sentence, ProvedCommit proved)
+            throws IOException {
+        checked.remember();
+        Set<Caveat> open = proved.verdict().unproved();
+        if (open.contains(Caveat.DELETES) || open.contains(Caveat.OTHER_WRITES)) {
+            session.messages().line("The write is proved only in part");
+            CheckedDatabase.printGrounds(session.messages(), proved.verdict());
+        } else {
+            CheckedDatabase.print(session, sentence, proved.verdict());
+        }
+    }
+
+    static @Nullable LedgerId ledger(WriteResult hint) {
         return hint.ledger().matches("[0-9a-f]{32}") ? LedgerId.parse(hint.ledger()) : null;
     }
 }

@@ -45,11 +45,13 @@ import io.blockdb.service.Proofs;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -114,6 +116,11 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     /** A transaction that the caller has begun. */
     public Tx transaction(TxCalls calls) {
         return new RemoteTx(store, calls);
+    }
+
+    /** The newest writes that were sent through this object. */
+    public Collection<WriteResult> ownWrites() {
+        return store.ownWrites();
     }
 
     /** The host and port of the server, for messages. */

@@ -28,10 +28,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,9 @@ public final class RemoteStore implements Store {
     private final ApiConnection connection;
     private final @Nullable LedgerId ledger;
     private final IdempotentWriter writer = new IdempotentWriter();
+
+    /** For each ledger, the newest write that was answered, and the newest one that spans shards. */
+    private final Map<String, WriteResult> written = new ConcurrentHashMap<>();
 
     /** @param ledger the only ledger to read, or null for the whole database */
     public RemoteStore(ApiConnection connection, @Nullable LedgerId ledger) {
@@ -83,8 +88,20 @@ public final class RemoteStore implements Store {
                             IdempotentWriter.call(writes, onBehalfOf(batch.author()), false),
                             writes,
                             key))
-                    .thenApplyAsync(written -> written, answers);
+                    .thenApplyAsync(this::wrote, answers);
         });
+    }
+
+    WriteResult wrote(WriteResult result) {
+        written.merge(
+                result.ledger() + (result.transaction() != null),
+                result,
+                (known, next) -> known.commit().height() > next.commit().height() ? known : next);
+        return result;
+    }
+
+    Collection<WriteResult> ownWrites() {
+        return written.values();
     }
 
     /** What a server takes of an author. */

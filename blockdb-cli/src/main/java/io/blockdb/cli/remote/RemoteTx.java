@@ -92,7 +92,8 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
     @Override
     public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers) {
         return RemoteStore.refusing(calls.commit(store.newOperation()))
-                .<@Nullable WriteResult>thenApplyAsync(written -> written.orElse(null), answers);
+                .<@Nullable WriteResult>thenApplyAsync(
+                        written -> written.map(store::wrote).orElse(null), answers);
     }
 
     /** The server aborts a transaction by itself if this does not reach it. */

@@ -84,7 +84,9 @@ final class CommandLineDriver implements Driver {
         Question question = task.question();
         List<String> arguments = arguments(question);
         task.keys().forEach(key -> arguments.addAll(List.of("--verifier-key", key)));
-        Printed printed = execute(environment, input(question), arguments);
+        Printed printed = question.isWrite() || question.writes().isEmpty()
+                ? execute(environment, input(question), arguments)
+                : inASession(environment, question, arguments);
         shownKeys.addAll(keysIn(printed.err()));
 
         End end = end(question, printed);
@@ -101,6 +103,20 @@ final class CommandLineDriver implements Driver {
                 files(".checkpoint"),
                 printed.exit(),
                 broken + printed.err());
+    }
+
+    private static Printed inASession(Map<String, String> environment, Question question, List<String> read) {
+        Printed printed = execute(
+                environment, statements(question) + String.join(" ", read) + "\n", List.of("interactive", "--bail"));
+        return new Printed(printed.exit(), printed.out().replaceAll("(?m)^[^{].*\n", ""), printed.err());
+    }
+
+    private static String statements(Question question) {
+        return question.writes().stream()
+                .map(write ->
+                        (write.value() == null ? "delete " + write.key() : "put " + write.key() + " " + write.value())
+                                + " --table " + question.table() + "\n")
+                .collect(Collectors.joining());
     }
 
     private List<String> arguments(Question question) {
@@ -132,15 +148,14 @@ final class CommandLineDriver implements Driver {
     }
 
     private static String input(Question question) {
+        if (question.call().equals("transaction")) {
+            return statements(question);
+        }
         StringBuilder lines = new StringBuilder();
         for (Write write : question.writes()) {
             ObjectNode operation = Site.JSON.createObjectNode().put("key", write.key());
             lines.append(
-                    question.call().equals("transaction")
-                            ? "put " + write.key() + " " + write.value() + " --table " + question.table()
-                            : write.value() == null
-                                    ? operation.put("type", "delete")
-                                    : operation.put("value", write.value()));
+                    write.value() == null ? operation.put("type", "delete") : operation.put("value", write.value()));
             lines.append('\n');
         }
         return lines.toString();

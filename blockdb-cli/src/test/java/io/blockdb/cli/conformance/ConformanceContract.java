@@ -9,6 +9,8 @@ import io.blockdb.cli.conformance.Driver.Task;
 import io.blockdb.cli.conformance.Scenario.Asker;
 import io.blockdb.testing.Program;
 import io.blockdb.testing.Seed;
+import io.blockdb.testing.lies.Lie;
+import io.blockdb.testing.lies.LieGenerator;
 import io.blockdb.testing.lies.LyingProxy;
 import io.blockdb.testing.lies.Responder;
 import io.blockdb.testing.lies.RoundTrip;
@@ -21,6 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -104,7 +107,11 @@ abstract class ConformanceContract {
      */
     private int lies(int sample, Random random) {
         int sampled = random.nextInt(world.hasShards() ? 6 : 3) == 0 ? sample : 0;
-        return Integer.getInteger("blockdb.lies", Boolean.getBoolean("blockdb.soak") ? Integer.MAX_VALUE : sampled);
+        return allOr(sampled);
+    }
+
+    private static int allOr(int sample) {
+        return Integer.getInteger("blockdb.lies", Boolean.getBoolean("blockdb.soak") ? Integer.MAX_VALUE : sample);
     }
 
     private void face(Driver verifier, int sample) throws Exception {
@@ -123,6 +130,12 @@ abstract class ConformanceContract {
                 }
             }
             assertTrue(findings.isEmpty(), () -> findings.size() + " findings:\n" + String.join("\n", findings));
+            if (SCENARIOS.matcher("own writes").find()) {
+                for (String call : List.of("get", "scan", "history")) {
+                    readOwnWrite(driver, call, false);
+                    readOwnWrite(driver, call, true);
+                }
+            }
             if (SCENARIOS.matcher("disturbances").find()) {
                 eraseDuringAScan(driver, false);
                 eraseDuringAScan(driver, true);
@@ -140,6 +153,38 @@ abstract class ConformanceContract {
 
     static boolean offers(Driver driver, String call, boolean proved) {
         return driver.offers(new Scenario("", Question.read(call, proved, World.OTHER, "", null), Asker.READER, "", 0));
+    }
+
+    /** A client puts a value and reads it. The liar has the answers of an earlier run, whose value was another one. */
+    private void readOwnWrite(Driver driver, String call, boolean proved) throws Exception {
+        String key = UUID.randomUUID() + "-own";
+        Function<String, Question> writing = value -> new Question(
+                call, proved, World.OTHER, key, null, null, null, List.of(new Driver.Write(key, value, 0)));
+        if (!driver.offers(new Scenario("", writing.apply("old"), Asker.ADMIN, "", 0))) {
+            return;
+        }
+        Responder server = world.serverOf(Asker.ADMIN);
+        List<RoundTrip> earlier = proxy.answerWith(server);
+        CallOutcome honest = driver.run(world.prepare(proxy.url(), writing.apply("old"), Asker.ADMIN));
+        assertEquals(key + "=old", honest.brief(), honest::message);
+        List<Lie> lies = LieGenerator.fromThePast(earlier, server);
+        for (Lie lie : lies.subList(0, Math.min(lies.size(), Math.max(1, allOr(1))))) {
+            proxy.answerWith(lie.teller().get());
+            CallOutcome outcome = driver.run(world.prepare(proxy.url(), writing.apply("new"), Asker.ADMIN));
+            // Without a proof of state, the server may name an older revision, but not under an older checkpoint.
+            boolean isOld =
+                    outcome.end() == Driver.End.ANSWER && !outcome.brief().endsWith("=new");
+            assertTrue(
+                    outcome.end() != Driver.End.CRASH && !(isOld && (proved || blocks(outcome) <= blocks(honest))),
+                    () -> "[own writes, " + (proved ? "proved " : "verified ") + call + "] [" + lie.name() + "] "
+                            + outcome);
+        }
+    }
+
+    private static long blocks(CallOutcome outcome) {
+        return outcome.checkpoints().stream()
+                .mapToLong(note -> Long.parseLong(note.split("\n", -1)[1]))
+                .sum();
     }
 
     /** The erasure comes after the first answer, then after the second, and so on. */

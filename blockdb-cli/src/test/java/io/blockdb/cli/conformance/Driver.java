@@ -31,6 +31,7 @@ interface Driver extends AutoCloseable {
      * @param at a height, a cut, a time or a date; null for the present. A diff lists what was written since
      * @param view further parameters of the console's address, such as a filter
      * @param via a way to ask that only some clients have: age, getVerified, find or transaction; else null
+     * @param writes those of a write. Before a read, the same client or session puts them without a proof
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     record Question(
@@ -55,7 +56,7 @@ interface Driver extends AutoCloseable {
         }
 
         boolean isWrite() {
-            return !writes.isEmpty();
+            return List.of("put", "batch", "transaction").contains(call);
         }
 
         boolean isAtATime() {
@@ -100,7 +101,7 @@ interface Driver extends AutoCloseable {
 
     /**
      * @param rows also those that the verifier has handed out before it failed
-     * @param unproved what the verdict calls unproved. The words "time", "complete" and "transactions" count
+     * @param unproved what the verdict calls unproved. The words of {@link JavaDriver#WORDS} count
      * @param checkpoints the notes that the client remembers afterwards
      * @param exit of the command line; else null
      */

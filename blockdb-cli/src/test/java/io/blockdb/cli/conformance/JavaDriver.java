@@ -41,8 +41,17 @@ import java.util.function.Consumer;
 /** The Java client. */
 final class JavaDriver implements Driver {
     /** The caveats that the judge knows. */
-    static final Map<Caveat, String> WORDS =
-            Map.of(Caveat.TIME, "time", Caveat.COMPLETENESS, "complete", Caveat.WHOLE_TRANSACTIONS, "transactions");
+    static final Map<Caveat, String> WORDS = Map.of(
+            Caveat.TIME,
+            "time",
+            Caveat.COMPLETENESS,
+            "complete",
+            Caveat.WHOLE_TRANSACTIONS,
+            "transactions",
+            Caveat.DELETES,
+            "deletes",
+            Caveat.OTHER_WRITES,
+            "other-writes");
 
     private List<CheckpointStore> stores;
     private BlockDbClient client;
@@ -91,11 +100,15 @@ final class JavaDriver implements Driver {
         String message = "";
         try {
             Key key = Key.of(question.table(), question.key());
+            for (Write write : question.isWrite() ? List.<Write>of() : question.writes()) {
+                client.put(Key.of(question.table(), write.key()), write.value());
+            }
             if (question.isWrite()) {
-                write(question)
-                        .entries()
+                ProvedCommit commit = write(question);
+                commit.entries()
                         .forEach(place ->
                                 rows.add(new Row(place.key().text(), "", place.sequence() + " " + place.height())));
+                commit.verdict().unproved().forEach(caveat -> unproved.add(WORDS.getOrDefault(caveat, caveat.name())));
             } else if (question.isADiff()) {
                 diff(question, change -> rows.add(row(change)))
                         .unproved()
@@ -176,8 +189,13 @@ final class JavaDriver implements Driver {
     private ProvedCommit write(Question question) {
         if (question.call().equals("transaction")) {
             try (Transaction transaction = client.verified().begin()) {
-                question.writes()
-                        .forEach(write -> transaction.put(Key.of(question.table(), write.key()), write.value()));
+                for (Write write : question.writes()) {
+                    if (write.value() == null) {
+                        transaction.delete(Key.of(question.table(), write.key()));
+                    } else {
+                        transaction.put(Key.of(question.table(), write.key()), write.value());
+                    }
+                }
                 transaction.commit();
                 return transaction.proved().orElseThrow();
             }

@@ -11,13 +11,16 @@ import io.blockdb.cli.conformance.World.Fact;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.testing.lies.Lie;
+import io.blockdb.testing.lies.LieGenerator;
 import io.blockdb.testing.lies.RoundTrip;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -48,7 +51,11 @@ final class Judge {
     }
 
     private boolean leavesOpen(String word) {
-        return outcome.unproved().contains(word);
+        return leavesOpen(outcome, word);
+    }
+
+    private static boolean leavesOpen(CallOutcome of, String word) {
+        return of.unproved().contains(word);
     }
 
     List<String> withoutALie() throws IOException, MalformedException {
@@ -56,6 +63,10 @@ final class Judge {
         if (outcome.end() == End.ANSWER && question.isWrite()) {
             found = "written";
             requireWritten();
+            boolean unprovable = question.table().equals(World.PAYMENTS)
+                    && question.writes().stream().anyMatch(write -> write.key().equals(World.ABSENT_KEY));
+            require(leavesOpen("deletes") == unprovable, "it does not say truly whether its deletes are proved");
+            require(!leavesOpen("other-writes"), "it does not know where the write begins");
         } else if (outcome.end() == End.ANSWER && !outcome.rows().isEmpty()) {
             found = rows(outcome).stream().map(Row::brief).collect(Collectors.joining(" "));
         } else if (outcome.end() == End.ALARM
@@ -65,7 +76,10 @@ final class Judge {
         }
         require(found.equals(scenario.truth()), "the true outcome is " + scenario.truth());
         require(outcome.exit() == null || outcome.exit() == scenario.exit(), "the exit code is not " + scenario.exit());
-        boolean lacksHeaders = scenario.asker() == Scenario.Asker.OF_AN_OLDER_SERVER && question.isAtATime();
+        boolean lacksHeaders = Set.of(Scenario.Asker.OF_AN_OLDER_SERVER, Scenario.Asker.OF_A_SERVER_WITHOUT_HEADERS)
+                        .contains(scenario.asker())
+                && question.isAtATime()
+                && !question.proved();
         require(leavesOpen("time") == lacksHeaders, "it does not say truly whether the time is proved");
         if (outcome.end() == End.ANSWER && question.isList() && question.via() == null && !lacksHeaders) {
             require(leavesOpen("complete") != question.proved(), "it does not say truly whether the list is complete");
@@ -90,6 +104,12 @@ final class Judge {
             judgeRead(honest);
         } else if (outcome.end() == End.ANSWER) {
             requireWritten();
+            require(
+                    !leavesOpen("deletes")
+                            || lie.kind() != Lie.Kind.HISTORY
+                            || leavesOpen(honest, "deletes")
+                            || world.hasShards(),
+                    "it does not use the proof of state for a delete");
         } else if (outcome.end() == End.NOT_WRITTEN && told.stream().noneMatch(Judge::refusesAWrite)) {
             Write first = question.writes().get(0);
             require(
@@ -150,6 +170,10 @@ final class Judge {
         if (outcome.end() != End.ANSWER) {
             return;
         }
+        // Only the console, which then says that its list is not complete, may fall back to receipts.
+        require(
+                !question.proved() || !leavesOpen("time") || leavesOpen("complete"),
+                "it answers without a proof of the time");
         if (honest.end() != End.ANSWER) {
             boolean serversWord = !question.proved()
                     && question.at() == null
@@ -236,10 +260,20 @@ final class Judge {
     }
 
     private void requireWritten() throws IOException {
-        for (Write write : question.writes()) {
+        Map<String, Write> last = new HashMap<>();
+        question.writes().forEach(write -> last.put(write.key(), write));
+        JsonNode foreign = stored(new Write(LieGenerator.FOREIGN_KEY, null, 0));
+        JsonNode first = stored(question.writes().get(0));
+        require(
+                !foreign.path("timestamp").equals(first.path("timestamp"))
+                        || (leavesOpen("other-writes") && !question.call().equals("transaction")),
+                "a foreign write was committed with it");
+        for (Write write : last.values()) {
             JsonNode stored = stored(write);
             if (write.value() == null) {
-                require(stored.path("status").asInt() == 404, write.key() + " was not deleted");
+                require(
+                        stored.path("status").asInt() == 404 || leavesOpen("deletes"),
+                        write.key() + " was not deleted");
                 continue;
             }
             require(stored.path("value").asText().equals(write.value()), write.key() + " was not written");

@@ -44,6 +44,7 @@ final class ProcessDriver implements Driver {
         return new ProcessDriver(
                 scenario -> scenario.question().proved()
                         && !scenario.question().isADiff()
+                        && scenario.question().writes().isEmpty()
                         && scenario.question().via() == null
                         && scenario.asker() != Asker.WITHOUT_KEYS
                         && (scenario.asker() != Asker.AUDITOR

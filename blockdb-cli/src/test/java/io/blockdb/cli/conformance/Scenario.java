@@ -21,6 +21,9 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
         READER,
         AUDITOR,
         WRITER,
+        ADMIN,
+        /** May read only {@link World#ACCOUNTS}, so it gets no receipt of the blocks around the time. */
+        READER_OF_ONE_TABLE,
         /** Remembers the newest checkpoint, and the fork has as many blocks. */
         UP_TO_DATE,
         WITHOUT_CHECKPOINT,
@@ -29,6 +32,8 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
         WITH_THE_RETIRED_KEY,
         /** The server lacks the routes for moments and writes. */
         OF_AN_OLDER_SERVER,
+        /** A reader of one table, and a server of release 0.2.0. */
+        OF_A_SERVER_WITHOUT_HEADERS,
         AFTER_A_FULL_RESTORE,
         AFTER_AN_OLDER_RESTORE
     }
@@ -99,6 +104,7 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
             add("scan", " at a time", "acme/", world.time(), THEN, 0);
             add("diff", " from a height", "acme/", world.height(), SINCE, 0);
             add("diff", " from a time", "acme/", world.time(), SINCE, 0);
+            add("diff", " of a record that will expire", "offer/", world.height(), "offer/1=20", 0);
             add("history", "", "acme/2", null, "acme/2=800 acme/2=900 acme/2=700", 0);
             add("history", " with a deletion", "acme/4", null, "acme/4=404 acme/4=deleted", 0);
             add("history", " of an expired key", "acme/5", null, "acme/5=500", 0);
@@ -118,7 +124,32 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
             add("scan", "", "acme/", null, Asker.AFTER_AN_OLDER_RESTORE, "ALARM", 3);
             add("get", " at a height", "acme/2", world.height(), Asker.AFTER_AN_OLDER_RESTORE, "ALARM", 3);
             add("get", " at a height", "acme/2", world.height(), Asker.OF_AN_OLDER_SERVER, "acme/2=900", 0);
-            add("scan", " at a time", "acme/", world.time(), Asker.OF_AN_OLDER_SERVER, THEN, 0);
+            add(
+                    "scan",
+                    " at a time",
+                    "acme/",
+                    world.time(),
+                    Asker.OF_AN_OLDER_SERVER,
+                    proved ? "ALARM" : THEN,
+                    proved ? 3 : 0);
+            add(
+                    "diff",
+                    " of a record that will expire",
+                    "offer/",
+                    world.height(),
+                    Asker.OF_A_SERVER_WITHOUT_HEADERS,
+                    proved ? "ALARM" : "offer/1=20",
+                    proved ? 3 : 0);
+            add(
+                    "scan",
+                    " at a time",
+                    "acme/",
+                    world.time(),
+                    Asker.OF_A_SERVER_WITHOUT_HEADERS,
+                    proved ? "ALARM" : THEN,
+                    proved ? 3 : 0);
+            add("scan", " at a time", "acme/", world.time(), Asker.READER_OF_ONE_TABLE, THEN, 0);
+            add("diff", " from a height", "acme/", world.height(), Asker.READER_OF_ONE_TABLE, SINCE, 0);
             if (proved) {
                 add("scan", "", "acme/", null, Asker.AUDITOR, NOW.replaceAll("=\\d+", "=withheld"), 0);
             }
@@ -180,6 +211,14 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
         all.add(write("put with a lifetime", asker, "put", "written", 0, put("pay/1", 86_400)));
         all.add(write("batch", asker, "batch", "written", 0, put("pay/1", 0), put("pay/8", 0), delete));
         all.add(write("transaction", asker, "transaction", "written", 0, put("pay/1", 0), put("pay/8", 0)));
+        for (String key : List.of("pay/2", World.ABSENT_KEY)) {
+            List<Write> writes = List.of(put("pay/1", 0), put(key, 0), new Write(key, null, 0));
+            for (String table : List.of(World.PAYMENTS, World.OTHER)) {
+                Question question = new Question("transaction", false, table, "pay/1", null, null, null, writes);
+                String name = "verified transaction that puts and deletes " + key + " in " + table;
+                all.add(new Scenario(name, question, Asker.ADMIN, "written", 0));
+            }
+        }
     }
 
     private static Write put(String key, int seconds) {

@@ -13,6 +13,7 @@ import io.blockdb.testing.lies.RoundTrip.Request;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -107,6 +108,12 @@ final class Site implements Responder, AutoCloseable {
                                 .sorted(Map.Entry.comparingByKey())
                                 .map(each -> Map.of("type", "put", "key", each.getKey(), "value", each.getValue()))
                                 .toList()));
+    }
+
+    void deleteIfPresent(String table, String key) throws IOException {
+        if (get("get/" + key.replace("/", "%2F") + "?table=" + table).has("value")) {
+            post("batch", Map.of("table", table, "operations", List.of(Map.of("type", "delete", "key", key))));
+        }
     }
 
     void erase(String table, String key) throws IOException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
 import io.blockdb.cli.conformance.Driver.Question;
 import io.blockdb.cli.conformance.Driver.Task;
 import io.blockdb.cli.conformance.Driver.Write;
@@ -55,6 +56,9 @@ final class World implements AutoCloseable {
     /** An erasable, proved table that no scenario asks about. */
     static final String OTHER = "archives";
 
+    /** No write leaves a value there. */
+    static final String ABSENT_KEY = "pay/0";
+
     /** The times come as two programs write them. With two shards, acme/2 and acme/9 are in different ones. */
     private static final Map<String, String> PAID =
             Map.of("acme/1", "\"2026-03-01T09:00:00Z\"", "acme/2", "\"2026-03-15 10:00:00+01\"");
@@ -82,6 +86,7 @@ final class World implements AutoCloseable {
     private final List<String> keys = new ArrayList<>();
     private final Set<String> trueNotes = new HashSet<>();
     private final Path root;
+    private String tokenForOneTable;
     private Site truth;
     private Site asked;
     private Site restored;
@@ -105,6 +110,10 @@ final class World implements AutoCloseable {
                 tokens.put(
                         role, db.principals().createToken(id, "", 0, "").text().reveal());
             }
+            String id = db.principals()
+                    .add("accountant", List.of(new Grant(Role.READER, TableName.of(ACCOUNTS))), "")
+                    .id();
+            tokenForOneTable = db.principals().createToken(id, "", 0, "").text().reveal();
             db.checkpoint();
         }
         for (String name : List.of("the fork", "the forger")) {
@@ -198,10 +207,15 @@ final class World implements AutoCloseable {
         site.post(
                 "put",
                 Map.of("table", ACCOUNTS, "key", "acme/5", "value", value(site, "acme/5", 500), "ttl_seconds", 1));
+        putForDays(site, "offer/1", 10);
         put(site, Map.of("acme/1", 100, "acme/2", 800, "acme/3", 300));
         JsonNode earlier = put(site, Map.of("acme/4", 404, "beta/1", 50));
         // With shards, this transaction is committed inside the moment, and finished after it.
         JsonNode moment = put(site, Map.of("acme/2", 900, "acme/9", 90));
+        if (!tokens.isEmpty()) {
+            moment = site.put(PAYMENTS, "at the time", "{}");
+            site.put(PAYMENTS, "after the time", "{}");
+        }
         if (site == truth) {
             time = timeOf(moment);
             JsonNode expiry = site.get("history/acme%2F5?table=" + ACCOUNTS).at("/revisions/0/expires_at");
@@ -215,17 +229,8 @@ final class World implements AutoCloseable {
 
     private void writeLate(Site site) throws IOException {
         JsonNode later = put(site, Map.of("acme/2", 700));
-        site.post(
-                "put",
-                Map.of(
-                        "table",
-                        ACCOUNTS,
-                        "key",
-                        "acme/6",
-                        "value",
-                        value(site, "acme/6", 600),
-                        "ttl_seconds",
-                        999_999));
+        putForDays(site, "acme/6", 600);
+        putForDays(site, "offer/1", 20);
         site.post("batch", Map.of("table", ACCOUNTS, "operations", List.of(Map.of("type", "delete", "key", "acme/4"))));
         site.erase(ACCOUNTS, "acme/3");
         if (site == truth) {
@@ -254,6 +259,12 @@ final class World implements AutoCloseable {
         Map<String, String> values = new HashMap<>();
         amounts.forEach((key, amount) -> values.put(key, value(site, key, amount)));
         return site.put(ACCOUNTS, values);
+    }
+
+    private void putForDays(Site site, String key, int amount) throws IOException {
+        site.post(
+                "put",
+                Map.of("table", ACCOUNTS, "key", key, "value", value(site, key, amount), "ttl_seconds", 999_999));
     }
 
     private String value(Site site, String key, int amount) {
@@ -331,6 +342,14 @@ final class World implements AutoCloseable {
             case OF_AN_OLDER_SERVER ->
                 request -> asked.answer(request.withTarget(
                         request.target().replaceFirst("/ledger/(moment|written)", "/ledger/unknown")));
+            case OF_A_SERVER_WITHOUT_HEADERS ->
+                request -> {
+                    Reply reply = asked.answer(request);
+                    return new Reply(
+                            reply.status(),
+                            reply.headers(),
+                            reply.body().replaceFirst("\"headers\":.*(?=\"late\")", ""));
+                };
             default -> asked;
         };
     }
@@ -341,7 +360,14 @@ final class World implements AutoCloseable {
         for (Site site : sites) {
             site.endTransactions();
             if (question.isWrite() && (site == truth || site == fork)) {
-                site.put(PAYMENTS, question.writes().stream().collect(Collectors.toMap(Write::key, write -> "open")));
+                site.put(
+                        question.table(),
+                        question.writes().stream()
+                                .map(Write::key)
+                                .distinct()
+                                .filter(key -> !key.equals(ABSENT_KEY))
+                                .collect(Collectors.toMap(key -> key, key -> "open")));
+                site.deleteIfPresent(question.table(), ABSENT_KEY);
             }
         }
         while (asker == Asker.UP_TO_DATE && size(truth) != size(fork)) {
@@ -350,6 +376,7 @@ final class World implements AutoCloseable {
         Role role = switch (asker) {
             case AUDITOR -> Role.AUDITOR;
             case WRITER -> Role.WRITER;
+            case ADMIN -> Role.ADMIN;
             default -> Role.READER;
         };
         List<String> named = switch (asker) {
@@ -363,7 +390,10 @@ final class World implements AutoCloseable {
             case UP_TO_DATE -> newest();
             default -> floor;
         };
-        return new Task(url, tokens.get(role), named, notes, question, false);
+        String token = asker == Asker.READER_OF_ONE_TABLE || asker == Asker.OF_A_SERVER_WITHOUT_HEADERS
+                ? tokenForOneTable
+                : tokens.get(role);
+        return new Task(url, token, named, notes, question, false);
     }
 
     private static long size(Site site) throws IOException {

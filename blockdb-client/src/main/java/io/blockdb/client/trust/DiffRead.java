@@ -60,7 +60,7 @@ public final class DiffRead {
     private final long toTime;
 
     /** Whether one of the two times is the source's word. */
-    private final boolean timeClaimed;
+    private boolean timeClaimed;
 
     /**
      * Finds and checks the two moments.
@@ -85,9 +85,8 @@ public final class DiffRead {
             }
             findings.reaches(ledger, height);
         });
-        this.fromTime = timeOf(start);
-        this.toTime = timeOf(last);
-        this.timeClaimed = !start.heights().isEmpty() || !last.heights().isEmpty();
+        this.fromTime = timeOf(start, from);
+        this.toTime = timeOf(last, to);
     }
 
     private ReadMoment moment(AsOf asked) {
@@ -112,10 +111,15 @@ public final class DiffRead {
         }
     }
 
-    private long timeOf(AsOf asked) {
-        if (asked.heights().isEmpty()) {
+    private long timeOf(AsOf asked, @Nullable ReadMoment moment) {
+        if (moment == null || asked.heights().isEmpty()) {
             return CheckedRead.micros(Objects.requireNonNullElse(asked.time(), now));
         }
+        Long shown = moment.timestamp();
+        if (shown != null) {
+            return shown;
+        }
+        timeClaimed = true;
         DiffQuery nothing = DiffQuery.of(query.table()).range(KeyRange.between(null, new byte[1]));
         return trusted.source().diff(asked.point(), asked.point(), nothing).to().time();
     }
@@ -220,6 +224,7 @@ public final class DiffRead {
     /** Hands on all records. The proved list of the second moment has the newest revision of each key, also of a deleted one. */
     public Verdict proved(Consumer<RecordChange> changes) {
         findings.leavesOpen(Caveat.ERASURES);
+        findings.demandTimes();
         if (!query.authors().isEmpty()) {
             hints(query, hint -> {}); // Only to refuse a name.
         }

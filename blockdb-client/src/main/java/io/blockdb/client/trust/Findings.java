@@ -1,6 +1,7 @@
 package io.blockdb.client.trust;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.client.UnprovedException;
 import io.blockdb.client.Verdict;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.VerifierKey;
@@ -23,6 +24,7 @@ final class Findings {
     private final Set<VerifierKey> keys;
     private final Map<LedgerId, Long> heights = new HashMap<>();
     private final Set<Verdict.Caveat> unproved = EnumSet.noneOf(Verdict.Caveat.class);
+    private boolean demandsTimes;
 
     Findings(TrustedDatabase trusted) {
         this.trusted = trusted;
@@ -47,6 +49,22 @@ final class Findings {
 
     void leavesOpen(Verdict.Caveat caveat) {
         unproved.add(caveat);
+        checkTimes();
+    }
+
+    /** The caller has asked for a proof. So a time that is only the source's word is an error, and no caveat. */
+    void demandTimes() {
+        demandsTimes = true;
+        checkTimes();
+    }
+
+    private void checkTimes() {
+        if (demandsTimes && (unproved.contains(Verdict.Caveat.TIME) || unproved.contains(Verdict.Caveat.EXPIRY))) {
+            throw UnprovedException.of(
+                    "the server does not show the headers that prove the time of a block: upgrade the server",
+                    "",
+                    null);
+        }
     }
 
     Verdict verdict() {

@@ -17,6 +17,7 @@ import io.blockdb.proof.evidence.ProvedMoment;
 import io.blockdb.service.Cut;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,9 @@ final class ReadMoment {
     private final Findings findings;
     private final List<LedgerId> used;
     private final Map<LedgerId, Long> heights = new LinkedHashMap<>();
+
+    /** What the source has proved of the moment; null if it was not asked, or is too old. */
+    private @Nullable ProvedMoment shown;
 
     /** The ids of the late transactions; null if the server is too old to name them. */
     private @Nullable List<String> lateIds = List.of();
@@ -97,6 +101,19 @@ final class ReadMoment {
         return new Cut(used.stream().map(heights::get).toList());
     }
 
+    /** The time of the newest of its blocks; null unless the source shows their headers. */
+    @Nullable
+    Long timestamp() {
+        if (shown == null && trusted.all().size() == 1) {
+            ask();
+        }
+        return shown == null || shown.ledgers().stream().anyMatch(ledger -> ledger.timestamp() == null)
+                ? null
+                : Collections.max(shown.ledgers().stream()
+                        .map(ProvedMoment.Ledger::timestamp)
+                        .toList());
+    }
+
     /** Whether an entry with a receipt belongs to this state. */
     boolean includes(ProvedEntry entry) {
         LedgerId ledger = entry.checkpoint().origin().ledgerId();
@@ -133,9 +150,9 @@ final class ReadMoment {
     private void ask() {
         List<Long> floors = trusted.all().stream().map(trusted::floor).toList();
         try {
-            Optional<ProvedMoment> proved = trusted.cosignedIfNeeded(from ->
+            Optional<ProvedMoment> moment = trusted.cosignedIfNeeded(from ->
                     Optional.ofNullable(from.moment(question.table(), asked)).map(proof -> checked(proof, floors)));
-            proved.ifPresentOrElse(this::accept, this::askOlderServer);
+            moment.ifPresentOrElse(this::accept, this::askOlderServer);
         } catch (RefusedException e) {
             if (!e.isMissingMoment()) {
                 throw e;
@@ -204,6 +221,7 @@ final class ReadMoment {
                 findings.leavesOpen(Caveat.SHARD_TIME);
             }
         }
+        shown = moment;
         lateIds = moment.late().stream().distinct().toList();
     }
 

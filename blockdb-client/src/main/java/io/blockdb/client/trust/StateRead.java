@@ -72,6 +72,7 @@ public final class StateRead extends CheckedRead {
         if (!fixed && !aged && asked.equals(AsOf.NOW)) {
             trusted.learnBlocksOfParts();
         }
+        findings.demandTimes();
         ReadMoment moment = new ReadMoment(trusted, question, asked, findings, !fixed);
         if (moment.lacksLateTransactions()) {
             throw UnprovedException.of(

@@ -268,13 +268,18 @@ public final class TrustedDatabase {
 
     /** Makes later reads of the present at least as new as a write. */
     public void wrote(Commit commit) {
-        wrote(commit.ledgerId(), commit.height());
-        if (commit.transaction() != null) {
+        wrote(commit.ledgerId(), commit.height(), commit.transaction());
+    }
+
+    /** @param transaction its id if the write spans shards */
+    public void wrote(LedgerId ledger, long height, @Nullable String transaction) {
+        wrote(ledger, height);
+        if (transaction != null) {
             synchronized (spanning) {
                 if (spanning.size() == SPANNING_MAX) {
                     spanning.removeFirst();
                 }
-                spanning.addLast(commit.transaction());
+                spanning.addLast(transaction);
             }
         }
     }

@@ -4,6 +4,7 @@ import io.blockdb.base.Author;
 import io.blockdb.base.KeyText;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.client.AsOf;
 import io.blockdb.client.Key;
 import io.blockdb.client.OutcomeUnknownException;
 import io.blockdb.client.ProvedCommit;
@@ -14,10 +15,13 @@ import io.blockdb.client.Verdict.Caveat;
 import io.blockdb.client.wire.JsonTree;
 import io.blockdb.client.wire.Write;
 import io.blockdb.proof.Bundle;
+import io.blockdb.proof.Demands;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.evidence.ProvedWrite;
 import io.blockdb.proof.evidence.SentWrites;
 import io.blockdb.proof.evidence.WriteProof;
@@ -25,6 +29,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -187,10 +193,66 @@ public final class WriteCheck {
             Receipt block = Objects.requireNonNull(blocks.get(place.ledger()));
             place(place.write(), place.ledger(), place.sequence(), block, place.timestamp(), false);
         }
+        if (!proof.showsStart()) {
+            checkStart(proof.parts().get(0), question);
+        }
         proved.missing().forEach(this::checkExisting);
+        proved.missingDeletes()
+                .forEach(delete -> checkAbsent(delete, blocks.get(trusted.ledgerOf(delete.table(), delete.key()))));
         if (proof.request() != null) {
             spanning = new String(proof.parts().get(0).outcome().key(), StandardCharsets.UTF_8);
         }
+    }
+
+    /** The evidence does not show where the write begins. The bundle of a transaction does, but a batch has none. */
+    private void checkStart(Bundle.Part shown, SentWrites question) {
+        if (!question.transaction()) {
+            findings.leavesOpen(Caveat.OTHER_WRITES);
+            return;
+        }
+        Bundle bundle;
+        try {
+            bundle = trusted.bundle(question.id(), Demands.NONE).bundle();
+        } catch (RefusedException e) {
+            throw UnprovedException.of(
+                    "the server does not show where the transaction begins: upgrade the server", "", e);
+        }
+        Bundle.Part whole = bundle.parts().get(0);
+        if (whole.outcome().sequence() != shown.outcome().sequence()
+                || whole.firstSequence() != shown.firstSequence()) {
+            throw UnprovedException.of(
+                    "the transaction has other writes than those that were sent", bundle.toJson(), null);
+        }
+    }
+
+    /**
+     * A transaction writes nothing for an absent key that it puts and then deletes. Only a proof of state shows it absent.
+     *
+     * @param outcome that of the transaction in the ledger of the key; null if it has none
+     */
+    private void checkAbsent(SentWrites.Write delete, @Nullable Receipt outcome) {
+        Instant time = outcome == null
+                ? Instant.now()
+                : Instant.EPOCH.plus(outcome.blockHeader().timestamp(), ChronoUnit.MICROS);
+        AsOf moment = outcome == null ? AsOf.NOW : AsOf.height(outcome.height());
+        try {
+            StateRead read =
+                    new StateRead(trusted, StateQuestion.key(delete.table(), delete.key()), moment, time, null);
+            ProvedRevision present = read.first().orElse(null);
+            if (present == null) {
+                return;
+            }
+            if (outcome != null && present.sequence() < outcome.sequence()) {
+                throw UnprovedException.of(
+                        "the key " + KeyText.of(delete.key()) + " in table '" + delete.table()
+                                + "' still has its value, but a delete was sent",
+                        read.evidence(),
+                        null);
+            }
+        } catch (RefusedException | io.blockdb.db.RefusedException notProvedOrNotAllowed) {
+            // The verdict says so.
+        }
+        findings.leavesOpen(Caveat.DELETES);
     }
 
     private static String evidence(WriteProof proof) {
@@ -224,7 +286,13 @@ public final class WriteCheck {
                 throw UnprovedException.of("the server has no evidence of it", "", null);
             }
         }
-        last.values().stream().filter(write -> write.value() != null).forEach(this::checkExisting);
+        for (SentWrites.Write write : last.values()) {
+            if (write.value() == null) {
+                checkAbsent(write, null);
+            } else {
+                checkExisting(write);
+            }
+        }
     }
 
     /** Only in a write-once table is an earlier entry as good as a new one. */

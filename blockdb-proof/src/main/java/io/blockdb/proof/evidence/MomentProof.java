@@ -1,8 +1,11 @@
 package io.blockdb.proof.evidence;
 
+import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TimeText;
+import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.InclusionProof;
 import io.blockdb.proof.JsonReader;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
@@ -22,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ledgers in the order of the shards
  * @param late the ids of the transactions that are committed by then, and write to the table that was asked for afterwards
+ * @param headers stand in for the receipts that the caller may not get
  */
-public record MomentProof(List<Ledger> ledgers, List<String> late) {
+public record MomentProof(List<Ledger> ledgers, List<String> late, List<Header> headers) {
     /** A closed cut of several shards may lack blocks that are up to this much earlier than its time. */
     public static final long SLACK_MICROS = 2_000_000;
 
@@ -60,10 +64,38 @@ public record MomentProof(List<Ledger> ledgers, List<String> late) {
         }
     }
 
+    /**
+     * A block without any of its entries.
+     *
+     * @param header its header
+     * @param path leads from there to the checkpoint of its ledger
+     */
+    public record Header(BlockHeader header, List<Hash> path) {
+        /** What a valid receipt shows of its block. */
+        public static Header of(Receipt receipt) {
+            return new Header(receipt.blockHeader(), receipt.blockPath());
+        }
+
+        private static Header read(JsonReader reader) throws MalformedException {
+            byte[] header = reader.field('{', "header").bytes();
+            Header read = new Header(
+                    BlockHeader.parse(header, 0, header.length),
+                    reader.field(',', "block_path").hashes());
+            reader.expect('}');
+            return read;
+        }
+    }
+
     /** Copies the lists. */
     public MomentProof {
         ledgers = List.copyOf(ledgers);
         late = List.copyOf(late);
+        headers = List.copyOf(headers);
+    }
+
+    /** Evidence without further headers. */
+    public MomentProof(List<Ledger> ledgers, List<String> late) {
+        this(ledgers, late, List.of());
     }
 
     /**
@@ -75,15 +107,17 @@ public record MomentProof(List<Ledger> ledgers, List<String> late) {
         JsonReader reader = JsonReader.of(json);
         List<Ledger> ledgers = null;
         List<String> late = null;
+        List<Header> headers = List.of();
         for (String name = reader.firstName(); name != null; name = reader.nextName()) {
             switch (name) {
                 case "ledgers" -> ledgers = reader.list(Ledger::read);
                 case "late" -> late = reader.strings();
+                case "headers" -> headers = reader.list(Header::read);
                 default -> reader.skipValue();
             }
         }
         reader.end();
-        return new MomentProof(JsonReader.required(ledgers, "ledgers"), JsonReader.required(late, "late"));
+        return new MomentProof(JsonReader.required(ledgers, "ledgers"), JsonReader.required(late, "late"), headers);
     }
 
     /**
@@ -104,8 +138,7 @@ public record MomentProof(List<Ledger> ledgers, List<String> late) {
             require(
                     ledger.height() < checkpoint.treeSize(),
                     "block " + ledger.height() + " is not in a ledger of " + checkpoint.treeSize() + " blocks");
-            proved.add(new ProvedMoment.Ledger(
-                    checkpoint, ledger.height(), micros != null && provesTime(ledger, checkpoint, micros)));
+            proved.add(verify(ledger, checkpoint, micros));
         }
         return new ProvedMoment(proved, late);
     }
@@ -120,30 +153,48 @@ public record MomentProof(List<Ledger> ledgers, List<String> late) {
         }
     }
 
-    private boolean provesTime(Ledger ledger, Checkpoint checkpoint, long micros) throws ProofException {
+    private ProvedMoment.Ledger verify(Ledger ledger, Checkpoint checkpoint, @Nullable Long micros)
+            throws ProofException {
         long height = ledger.height();
-        Receipt block = ledger.block();
-        Receipt next = ledger.next();
-        if (block != null) {
-            long time = timeOf(block, height, checkpoint);
+        Long time = timeOf(ledger.block(), height, checkpoint);
+        if (micros == null) {
+            return new ProvedMoment.Ledger(checkpoint, height, false, time);
+        }
+        if (time != null) {
             require(
                     time <= micros || height == 0,
                     "block " + height + " is from " + TimeText.of(time) + ", later than the time that was asked for");
         }
+        Long next = timeOf(ledger.next(), height + 1, checkpoint);
         if (next != null) {
-            long time = timeOf(next, height + 1, checkpoint);
             require(
-                    time + (ledgers.size() > 1 ? SLACK_MICROS : 0) > micros,
-                    "it ends with block " + height + ", but the next block is from " + TimeText.of(time)
+                    next + (ledgers.size() > 1 ? SLACK_MICROS : 0) > micros,
+                    "it ends with block " + height + ", but the next block is from " + TimeText.of(next)
                             + " and belongs to the time that was asked for");
         }
-        return block != null && (next != null || height + 1 == checkpoint.treeSize());
+        boolean enclosed = time != null && (next != null || height + 1 == checkpoint.treeSize());
+        return new ProvedMoment.Ledger(checkpoint, height, enclosed, time);
     }
 
-    private static long timeOf(Receipt receipt, long height, Checkpoint checkpoint) throws ProofException {
-        ProvedEntry entry = ReceiptVerifier.verifyUnder(receipt, checkpoint);
-        require(entry.height() == height, "expected the header of block " + height + ", found " + entry.height());
-        return entry.timestamp();
+    /** The time of a block, by its receipt or else by its header. Null if neither is shown. */
+    private @Nullable Long timeOf(@Nullable Receipt receipt, long height, Checkpoint checkpoint) throws ProofException {
+        if (receipt != null) {
+            ProvedEntry entry = ReceiptVerifier.verifyUnder(receipt, checkpoint);
+            require(entry.height() == height, "expected the header of block " + height + ", found " + entry.height());
+            return entry.timestamp();
+        }
+        for (Header shown : headers) {
+            BlockHeader header = shown.header();
+            if (header.height() == height
+                    && header.ledgerId().equals(checkpoint.origin().ledgerId())) {
+                require(
+                        new InclusionProof(height, checkpoint.treeSize(), shown.path())
+                                .proves(header.hash(), checkpoint.root()),
+                        "the header of block " + height + " is not in its checkpoint");
+                return header.timestamp();
+            }
+        }
+        return null;
     }
 
     static void require(boolean holds, String problem) throws ProofException {

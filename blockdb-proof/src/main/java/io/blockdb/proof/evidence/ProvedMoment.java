@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a {@link MomentProof} proves. That a cut is closed, and that all its late transactions are named, is the server's word.
@@ -24,8 +25,18 @@ public record ProvedMoment(List<Ledger> ledgers, List<String> late) {
      * @param checkpoint shows that the block exists
      * @param height the last block of the moment
      * @param timeProved whether a time was asked for, and no later block of the checkpoint belongs to it
+     * @param timestamp the time of that block, in microseconds since the Unix epoch; null if its header is not shown
      */
-    public record Ledger(Checkpoint checkpoint, long height, boolean timeProved) {
+    public record Ledger(
+            Checkpoint checkpoint,
+            long height,
+            boolean timeProved,
+            @Nullable Long timestamp) {
+        /** A moment whose block has no header. */
+        public Ledger(Checkpoint checkpoint, long height, boolean timeProved) {
+            this(checkpoint, height, timeProved, null);
+        }
+
         /** The id of the ledger. */
         public LedgerId id() {
             return checkpoint.origin().ledgerId();

@@ -1,5 +1,6 @@
 package io.blockdb.proof.evidence;
 
+import io.blockdb.base.Hash;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.JsonReader;
 import io.blockdb.proof.Keyring;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,15 +54,37 @@ public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, Lis
         List<Bundle.Part> parts = null;
         Receipt request = null;
         List<byte @Nullable []> salts = null;
+        UnaryOperator<Bundle.Part> start = null;
         for (String name = reader.firstName(); name != null; name = reader.nextName()) {
             switch (name) {
                 case "parts" -> parts = reader.list(JsonReader::part);
                 case "request" -> request = reader.acceptNull() ? null : reader.receipt();
+                case "start" -> start = reader.acceptNull() ? null : readStart(reader);
                 case "salts" -> salts = readSalts(reader);
                 default -> reader.skipValue();
             }
         }
-        return new WriteProof(JsonReader.required(parts, "parts"), request, JsonReader.required(salts, "salts"));
+        parts = new ArrayList<>(JsonReader.required(parts, "parts"));
+        if (start != null && !parts.isEmpty()) {
+            parts.set(0, start.apply(parts.get(0)));
+        }
+        return new WriteProof(parts, request, JsonReader.required(salts, "salts"));
+    }
+
+    /** Released clients refuse a part with {@code previous}. So that has a field of its own, with its path. */
+    private static UnaryOperator<Bundle.Part> readStart(JsonReader reader) throws MalformedException {
+        byte[] previous = reader.field('{', "previous").bytes();
+        List<Hash> path = reader.field(',', "path").hashes();
+        reader.expect('}');
+        return part -> new Bundle.Part(part.outcome(), previous, part.entries(), path);
+    }
+
+    /** Whether a valid proof shows that the write has no entries before these. */
+    public boolean showsStart() {
+        Bundle.Part home = parts.get(0);
+        return home.previous() != null
+                || home.outcome().entryIndex() == home.entries().size()
+                || WriteVerifier.isDecision(home.outcome());
     }
 
     private static List<byte @Nullable []> readSalts(JsonReader reader) throws MalformedException {

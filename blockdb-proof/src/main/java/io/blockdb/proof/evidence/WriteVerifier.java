@@ -43,7 +43,7 @@ final class WriteVerifier {
     /** The last write of each key. */
     private final Map<Key, Write> last = new LinkedHashMap<>();
 
-    /** The keys that were put, whatever followed. */
+    /** The keys whose first write is a put. A transaction deletes only a key that is present. */
     private final Set<Key> put = new HashSet<>();
 
     private record Key(TableName table, String bytes) {
@@ -61,8 +61,7 @@ final class WriteVerifier {
         this.sent = sent;
         for (Write write : sent.writes()) {
             Key key = new Key(write.table(), write.key());
-            last.put(key, write);
-            if (write.value() != null) {
+            if (last.put(key, write) == null && write.value() != null) {
                 put.add(key);
             }
         }
@@ -85,12 +84,16 @@ final class WriteVerifier {
 
     private static List<ProvedTransaction.Part> parts(List<Bundle.Part> parts, Keyring keys) throws ProofException {
         require(!parts.isEmpty(), "it has no part");
-        Receipt outcome = parts.get(0).outcome();
-        if (outcome.table().equals(TRANSACTIONS.toString()) && !BundleVerifier.isPlainCommit(outcome)) {
+        if (isDecision(parts.get(0).outcome())) {
             return BundleVerifier.verify(new Bundle(parts), keys).parts();
         }
         require(parts.size() == 1, "a batch of one ledger has one part, found " + parts.size());
         return List.of(BundleVerifier.verifyBatch(parts.get(0), keys));
+    }
+
+    /** Whether this commits a transaction over shards, and so names the number and the digest of its entries. */
+    static boolean isDecision(Receipt outcome) {
+        return outcome.table().equals(TRANSACTIONS.toString()) && !BundleVerifier.isPlainCommit(outcome);
     }
 
     private static ProvedEntry following(ProvedTransaction.Part home, ProvedEntry request) throws ProofException {
@@ -173,6 +176,7 @@ final class WriteVerifier {
     private ProvedWrite result(Map<Key, Place> places, List<Checkpoint> checkpoints) throws ProofException {
         List<Place> entries = new ArrayList<>();
         List<Write> missing = new ArrayList<>();
+        List<Write> missingDeletes = new ArrayList<>();
         for (Map.Entry<Key, Write> write : last.entrySet()) {
             Place place = places.get(write.getKey());
             if (place != null) {
@@ -181,11 +185,9 @@ final class WriteVerifier {
             }
             // A transaction writes nothing for an absent key that it has put and then deleted.
             require(sent.transaction() && put.contains(write.getKey()), "it has no entry of " + write.getKey());
-            if (write.getValue().value() != null) {
-                missing.add(write.getValue());
-            }
+            (write.getValue().value() != null ? missing : missingDeletes).add(write.getValue());
         }
-        return new ProvedWrite(entries, missing, checkpoints);
+        return new ProvedWrite(entries, missing, checkpoints, missingDeletes);
     }
 
     private static void require(boolean holds, String problem) throws ProofException {

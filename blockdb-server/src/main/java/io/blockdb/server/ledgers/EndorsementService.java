@@ -2,10 +2,8 @@ package io.blockdb.server.ledgers;
 
 import io.blockdb.anchors.EndorsedNotes;
 import io.blockdb.base.LedgerId;
-import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.Wanted;
 import io.blockdb.proof.evidence.WriteProof;
@@ -124,11 +122,6 @@ public final class EndorsementService {
     }
 
     private static LedgerId ledgerOf(Receipt receipt) {
-        try {
-            return BlockHeader.parse(receipt.header(), 0, receipt.header().length)
-                    .ledgerId();
-        } catch (MalformedException e) {
-            throw new IllegalStateException("a replica has sent an invalid header", e);
-        }
+        return receipt.blockHeader().ledgerId();
     }
 }

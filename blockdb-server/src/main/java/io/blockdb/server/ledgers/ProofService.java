@@ -26,6 +26,7 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ReceiptRights;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
@@ -39,6 +40,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,10 +192,9 @@ public final class ProofService {
     /**
      * The evidence of a moment, for a read of a table.
      *
-     * @param micros the time that has led to the moment; null if none was asked for
+     * @param at what has led to the moment
      */
-    public MomentProof moment(
-            LedgerTarget target, TableName table, Moment moment, @Nullable Long micros, boolean cosigned)
+    public MomentProof moment(LedgerTarget target, TableName table, Moment moment, ReadPoint at, boolean cosigned)
             throws IOException {
         Caller caller = Task.await(target.guard().current(Consistency.LINEARIZABLE, 0));
         boolean unused = seesValue(caller, table);
@@ -201,15 +202,38 @@ public final class ProofService {
         Cut cut = moment.cut();
         NodeShards shards = node.shards();
         if (shards == null || !cut.hasShards()) {
-            ShardService.Call<Prover, MomentProof.Ledger> call =
-                    prover -> prover.moment(cut.height(0), micros, false, rights, cosigned);
-            return new MomentProof(List.of(ask(target.shard(), call)), List.of());
+            return moment(target.shard(), cut.height(0), at, false, rights, cosigned);
         }
         long unusedEntries = moment.entries(); // Fails if a shard lacks its block.
         List<String> late = shards.all().reads().late(table, cut);
-        ShardService.Call<Integer, MomentProof.Ledger> each =
-                shard -> ask(shard, prover -> prover.moment(cut.height(shard), micros, true, rights, cosigned));
-        return new MomentProof(shards.all().each(each), late);
+        List<MomentProof> all =
+                shards.all().each(shard -> moment(shard, cut.height(shard), at, true, rights, cosigned));
+        return new MomentProof(
+                all.stream().flatMap(each -> each.ledgers().stream()).toList(),
+                late,
+                all.stream().flatMap(each -> each.headers().stream()).toList());
+    }
+
+    /** The moment in one ledger. Where the caller may see no entry of a block, it gets the header alone. */
+    private MomentProof moment(
+            int shard, long height, ReadPoint at, boolean inCut, ReceiptRights rights, boolean cosigned)
+            throws IOException {
+        // A block that is fixed shows its time in answer to any time.
+        Long micros = at.cut() != null ? Long.valueOf(0) : at.micros();
+        boolean fixed = inCut || at.cut() != null;
+        MomentProof.Ledger seen = ask(shard, prover -> prover.moment(height, micros, fixed, rights, cosigned));
+        if (micros == null || rights.audits() || (seen.block() != null && seen.next() != null)) {
+            return new MomentProof(List.of(seen), List.of());
+        }
+        MomentProof.Ledger all =
+                ask(shard, prover -> prover.moment(height, micros, fixed, ReceiptRights.ALL, cosigned));
+        List<MomentProof.Header> headers = Stream.of(all.block(), all.next())
+                .filter(Objects::nonNull)
+                .map(MomentProof.Header::of)
+                .toList();
+        boolean same = all.height() == seen.height() && all.checkpoint().equals(seen.checkpoint());
+        MomentProof.Ledger ledger = same ? seen : new MomentProof.Ledger(all.height(), all.checkpoint(), null, null);
+        return new MomentProof(List.of(ledger), List.of(), headers);
     }
 
     /** The newest checkpoint, or a new one if that has fewer blocks than asked. */
@@ -303,6 +327,16 @@ public final class ProofService {
                         && caller.wrote(leaf(parts.get(0).outcome().entry()).author())
                 ? new WriteProof(parts, null, salts)
                 : null;
+    }
+
+    /** The first part with the entry before its writes. Null if that is not needed, or if the caller may not see it. */
+    public Bundle.@Nullable Part start(LedgerTarget home, WriteProof proof) throws IOException {
+        if (proof.showsStart()) {
+            return null;
+        }
+        Bundle.Part part = proof.parts().get(0);
+        Receipt before = of(home, prover -> prover.receiptAt(part.firstSequence() - 1, false));
+        return sees(home.guard().now(), before.entry()) ? part.withPrevious(before) : null;
     }
 
     private static StoreException notCommitted(String id) {

@@ -253,7 +253,8 @@ public final class GuardedStore implements HostedStore {
         return known.thenCompose(caller -> {
             boolean readOnly = options.readOnly() || !caller.mayWriteAny();
             String author = Author.parse(options.author()).through(caller.id()).toString();
-            return store.begin(new Tx.Options(options.id(), author, readOnly, options.consistency()))
+            return store.begin(
+                            new Tx.Options(options.id(), author, readOnly, options.consistency(), options.verified()))
                     .thenApply(begun -> new GuardedTx(begun, readOnly, store.waitsForMembers(), guard));
         });
     }

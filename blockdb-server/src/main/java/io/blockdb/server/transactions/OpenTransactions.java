@@ -149,8 +149,12 @@ public final class OpenTransactions implements AutoCloseable {
         return Task.startIn(
                         threads,
                         () -> guard.store()
-                                .beginGuarded(
-                                        new Tx.Options(id, onBehalfOf.toString(), readOnly, Consistency.LINEARIZABLE)))
+                                .beginGuarded(new Tx.Options(
+                                        id,
+                                        onBehalfOf.toString(),
+                                        readOnly,
+                                        Consistency.LINEARIZABLE,
+                                        !nonce.isEmpty())))
                 .thenApply(begun -> {
                     try {
                         if (open.size() >= OPEN_MAX) {

@@ -1,8 +1,8 @@
 package io.blockdb.server.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -15,6 +15,7 @@ import io.blockdb.base.TimeText;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Keyring;
@@ -33,10 +34,14 @@ import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -228,6 +233,58 @@ class VerifiedCallsTest {
         assertNull(written(http, "", asked, writer));
     }
 
+    @Test
+    void theEntryBeforeABatchIsShownOnlyToThoseWhoMaySeeIt() throws Exception {
+        String id = http.get("/api/v1/auth/whoami", writer).field("principal");
+        CountDownLatch queued = new CountDownLatch(1);
+        CountDownLatch leading = new CountDownLatch(1);
+        List<CompletableFuture<Commit>> writes = new ArrayList<>();
+        // While the thread that commits gives this answer, the next batches gather for one block.
+        writes.add(db.writeAsync(new WriteBatch().put(OTHER, bytes("first"), bytes("")), answer -> {
+            leading.countDown();
+            assertDoesNotThrow(() -> queued.await());
+            answer.run();
+        }));
+        leading.await();
+        writes.add(db.writeAsync(new WriteBatch().put(OTHER, bytes("secret"), bytes("")), Runnable::run));
+        for (int i = 0; i < 9; i++) {
+            WriteBatch own = new WriteBatch().author(id).requestId("s" + i).put(TABLE, bytes("s"), bytes(""));
+            writes.add(db.writeAsync(i % 3 == 0 ? own.put(TABLE, bytes("t"), bytes("")) : own, Runnable::run));
+        }
+        queued.countDown();
+        writes.forEach(CompletableFuture::join);
+
+        for (int i = 0; i < 9; i++) {
+            WriteProof proof = Objects.requireNonNull(written(http, "", "{\"request_id\":\"s" + i + "\"}", writer));
+            proof.verify(
+                    keys, i % 3 == 0 ? batch("s" + i, write("s", ""), write("t", "")) : batch("s" + i, write("s", "")));
+            assertEquals(i > 0, proof.showsStart(), "batch " + i);
+            assertEquals(i > 0, proof.parts().get(0).previous() != null, "batch " + i);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aVerifiedTransactionShowsItsStartWhileOthersWrite() throws Exception {
+        String author = bearer("tenant", Grant.of(Role.WRITER, TABLE), Grant.of(Role.READER, TABLE));
+        for (int i = 0; i < 5; i++) {
+            String id = good(http.post("/api/v1/tx", "{\"nonce\":\"" + NONCE + "\"}", author))
+                    .field("tx_id");
+            good(http.post("/api/v1/tx/" + id + "/put", "{\"table\":\"t\",\"key\":\"g\",\"value\":\"\"}", author));
+            FutureTask<Answer> commit = new FutureTask<>(() -> http.post("/api/v1/tx/" + id + "/commit", "", author));
+            new Thread(commit, "commit").start();
+            CompletableFuture<Commit> foreign;
+            do {
+                foreign = db.writeAsync(new WriteBatch().put(OTHER, bytes("busy"), bytes("")), Runnable::run);
+            } while (!commit.isDone());
+            foreign.join();
+            good(commit.get());
+
+            assertTrue(Objects.requireNonNull(written(http, "", "{\"tx_id\":\"" + id + "\"}", author))
+                    .showsStart());
+        }
+    }
+
     private static MomentProof moment(RunningServer from, String query, String... headers) throws Exception {
         return MomentProof.parse(bytes(
                 good(from.get("/api/v1/ledger/moment?table=t" + query, headers)).body()));
@@ -244,7 +301,7 @@ class VerifiedCallsTest {
     }
 
     @Test
-    void twoHeadersProveATimeToThoseWhoMaySeeThem() throws Exception {
+    void twoHeadersProveATimeAndShowNoForeignEntry() throws Exception {
         Commit first = later(TABLE);
         Commit second = later(TABLE);
         Commit hidden = later(OTHER);
@@ -259,8 +316,15 @@ class VerifiedCallsTest {
         assertNull(Objects.requireNonNull(proof.ledgers().get(0).block()).value());
         assertThrows(ProofException.class, () -> proof.verify(keys, first.timestamp() - 1));
         assertThrows(ProofException.class, () -> proof.verify(keys, second.timestamp()));
-        assertFalse(provesTime(second, reader));
-        assertFalse(provesTime(hidden, reader));
+        assertTrue(provesTime(second, reader));
+        assertTrue(provesTime(hidden, reader));
+        for (String at : List.of(TimeText.of(hidden.timestamp()), Long.toString(hidden.height()))) {
+            MomentProof foreign = moment(http, "&at=" + at, reader);
+            assertNull(foreign.ledgers().get(0).block());
+            assertEquals(
+                    hidden.timestamp(),
+                    foreign.verify(keys, null).ledgers().get(0).timestamp());
+        }
         assertTrue(provesTime(hidden, auditor));
         assertTrue(provesTime(last, reader));
         for (String missing : List.of("ledger/moment?table=t&at=2999-01-01", "get/clock?table=t&at=1000000")) {

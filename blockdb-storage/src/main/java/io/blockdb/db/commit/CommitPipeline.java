@@ -118,6 +118,9 @@ final class CommitPipeline {
         /** Its claims in unique indexes. Set before it joins the queue. */
         int claims;
 
+        /** As in {@link #commitAsync}. Set before it joins the queue. */
+        boolean verified;
+
         /** Whether a leader has taken the batch from the queue to replicate it. */
         private volatile boolean taken;
 
@@ -222,10 +225,14 @@ final class CommitPipeline {
     /**
      * Commits a batch without waiting for the answer. Blocks only while the queue is full.
      *
+     * @param verified whether its author must be allowed to see the entry before it, which shows where it begins. Then it
+     *     follows no batch of another author in its block
      * @param answers runs the taker
      */
-    void commitAsync(Batch batch, Executor answers, CommitCallback taker) {
-        join(new PendingBatch(batch, null, taker, answers, timings));
+    void commitAsync(Batch batch, boolean verified, Executor answers, CommitCallback taker) {
+        PendingBatch waiting = new PendingBatch(batch, null, taker, answers, timings);
+        waiting.verified = verified;
+        join(waiting);
         if (!led.get()) {
             askForLeader();
         }
@@ -343,6 +350,11 @@ final class CommitPipeline {
             claims += next.claims;
             if (!group.isEmpty()
                     && (entries > groupEntriesMax || bytes > GROUP_BYTES_MAX || claims > UniqueClaims.BATCH_MAX)) {
+                break;
+            }
+            String author = next.batch.author();
+            if (next.verified
+                    && group.stream().anyMatch(each -> !each.batch.author().equals(author))) {
                 break;
             }
             next.taken = true;

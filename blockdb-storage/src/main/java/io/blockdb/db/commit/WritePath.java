@@ -127,22 +127,32 @@ public final class WritePath {
 
     /** As {@code BlockDb.writeAsync}. */
     public CompletableFuture<Commit> writeAsync(WriteBatch batch, Executor answers) throws IOException {
+        return writeAsync(batch, false, answers);
+    }
+
+    /** @param verified as in {@link CommitPipeline#commitAsync} */
+    public CompletableFuture<Commit> writeAsync(WriteBatch batch, boolean verified, Executor answers)
+            throws IOException {
         CommitPipeline commits = pipeline();
         CompletableFuture<Commit> future = new CompletableFuture<>();
-        commitAsync(commits, batch, answers, future);
+        commitAsync(commits, batch, verified, answers, future);
         return future;
     }
 
     private void commitAsync(
-            CommitPipeline commits, WriteBatch batch, Executor answers, CompletableFuture<Commit> future)
+            CommitPipeline commits,
+            WriteBatch batch,
+            boolean verified,
+            Executor answers,
+            CompletableFuture<Commit> future)
             throws IOException {
         Batch prepared = prepare(batch.operations(), batch.author(), batch.requestId(), batch.conditions());
         RuleViolations violations = RuleViolations.of(prepared.operations(), state);
-        commits.commitAsync(prepared.checked(violations.check()), answers, (commit, failure) -> {
+        commits.commitAsync(prepared.checked(violations.check()), verified, answers, (commit, failure) -> {
             if (failure == null) {
                 future.complete(written(Objects.requireNonNull(commit)));
             } else if (failure instanceof RefusedException e && e.reason() == RefusedException.Reason.TABLE_CHANGED) {
-                commitAgain(commits, batch, answers, future);
+                commitAgain(commits, batch, verified, answers, future);
             } else {
                 future.completeExceptionally(failure instanceof RefusedException e ? violations.explained(e) : failure);
             }
@@ -150,9 +160,13 @@ public final class WritePath {
     }
 
     private void commitAgain(
-            CommitPipeline commits, WriteBatch batch, Executor answers, CompletableFuture<Commit> future) {
+            CommitPipeline commits,
+            WriteBatch batch,
+            boolean verified,
+            Executor answers,
+            CompletableFuture<Commit> future) {
         try {
-            commitAsync(commits, batch, answers, future);
+            commitAsync(commits, batch, verified, answers, future);
         } catch (IOException | RuntimeException | Error e) {
             future.completeExceptionally(e);
         }

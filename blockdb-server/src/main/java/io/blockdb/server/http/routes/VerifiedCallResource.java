@@ -1,6 +1,7 @@
 package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Receipt;
@@ -49,7 +50,7 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
         ReadPoint at = SnapshotRead.asked(ctx, target, false);
         reading.at(ctx, target, at, moment -> {
             RequestMemory.of(ctx).awaitTurn();
-            MomentProof proof = proofs.moment(target, table, moment, at.micros(), cosigned);
+            MomentProof proof = proofs.moment(target, table, moment, at, cosigned);
             HttpReplies.large(ctx, json -> write(json, proof));
         });
     }
@@ -62,6 +63,15 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
             json.writeStringField("checkpoint", ledger.checkpoint());
             receipt(json, "block", ledger.block());
             receipt(json, "next", ledger.next());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeArrayFieldStart("headers");
+        for (MomentProof.Header header : proof.headers()) {
+            json.writeStartObject();
+            json.writeFieldName("header");
+            EntryJson.bytes(json, header.header().encode(), JsonByteEncoding.BASE64);
+            hashes(json, "block_path", header.path());
             json.writeEndObject();
         }
         json.writeEndArray();
@@ -88,16 +98,17 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
                 ? proofs.ofRequest(home, body.onBehalfOf(), WriteResource.requestId("request_id", request), cosigned)
                 : transaction == null ? null : proofs.ofTransaction(guard, transaction, cosigned);
         WriteProof proof = found == null ? null : proofs.endorsements().of(found, LedgerResource.wanted(ctx));
+        Bundle.Part start = proof == null ? null : proofs.start(home, proof);
         HttpReplies.large(ctx, json -> {
             if (proof == null) {
                 json.writeNullField("written");
             } else {
-                write(json, proof);
+                write(json, proof, start);
             }
         });
     }
 
-    private static void write(JsonGenerator json, WriteProof proof) throws IOException {
+    private static void write(JsonGenerator json, WriteProof proof, Bundle.@Nullable Part start) throws IOException {
         json.writeObjectFieldStart("written");
         json.writeArrayFieldStart("parts");
         for (Bundle.Part part : proof.parts()) {
@@ -110,7 +121,22 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
             EntryJson.bytes(json, salt, JsonByteEncoding.BASE64);
         }
         json.writeEndArray();
+        if (start != null) {
+            json.writeObjectFieldStart("start");
+            json.writeFieldName("previous");
+            EntryJson.bytes(json, start.previous(), JsonByteEncoding.BASE64);
+            hashes(json, "path", start.path());
+            json.writeEndObject();
+        }
         json.writeEndObject();
+    }
+
+    private static void hashes(JsonGenerator json, String name, List<Hash> path) throws IOException {
+        json.writeArrayFieldStart(name);
+        for (Hash hash : path) {
+            EntryJson.bytes(json, hash.toBytes(), JsonByteEncoding.BASE64);
+        }
+        json.writeEndArray();
     }
 
     private static void receipt(JsonGenerator json, String name, @Nullable Receipt receipt) throws IOException {

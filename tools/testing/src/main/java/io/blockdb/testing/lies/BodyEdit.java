@@ -22,6 +22,8 @@ public record BodyEdit(Kind kind, String name, UnaryOperator<String> change) {
     /** A field is swapped with this many different values. */
     private static final int SWAPS = 3;
 
+    private static final long YEAR_MICROS = 365 * 86_400_000_000L;
+
     /** All edits of a body. Swapped values and added rows come from the others. */
     public static List<BodyEdit> of(String body, List<String> others) {
         Map<String, List<JsonText>> pool = others.stream()
@@ -48,6 +50,9 @@ public record BodyEdit(Kind kind, String name, UnaryOperator<String> change) {
                 edits.add(replace(value, "changed by " + step, now -> Long.toString(Long.parseLong(now) + step)));
             }
             edits.add(replace(value, "zero", now -> "0"));
+            if (text.matches("\\d{16}")) {
+                edits.add(replace(value, "a year later", now -> Long.toString(Long.parseLong(now) + YEAR_MICROS)));
+            }
         } else if (text.equals("true") || text.equals("false")) {
             edits.add(replace(value, "negated", now -> Boolean.toString(!Boolean.parseBoolean(now))));
         } else if (value.isArray() || value.isObject()) {

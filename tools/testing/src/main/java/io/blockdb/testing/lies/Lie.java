@@ -35,7 +35,13 @@ public record Lie(Kind kind, String name, Supplier<Responder> teller) {
         /** Another history gives the answers, with parts of the true ones. */
         SPLICED,
         /** Another history gives all answers. */
-        IMPOSTOR
+        IMPOSTOR,
+        /** The server gets another question, and its answer loses the receipts that would show that. */
+        OMISSION,
+        /** The server signs a history in which a write is dropped, added or moved. */
+        HISTORY,
+        /** The server takes a write, and then answers as it did in an earlier run. */
+        PAST
     }
 
     /** Chooses at most this many lies. The kinds take turns, so that a small sample has the rare kinds too. */

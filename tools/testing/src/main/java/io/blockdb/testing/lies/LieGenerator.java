@@ -24,6 +24,9 @@ import java.util.regex.Pattern;
 
 /** Makes all lies about one call from its honest exchanges, always in the same order. */
 public final class LieGenerator {
+    /** The key that a liar adds to the writes of a client. It sorts before all others. */
+    public static final String FOREIGN_KEY = "a-stranger";
+
     private static final Map<Integer, String> PROBLEMS = new TreeMap<>(Map.of(
             400, "InvalidRequest",
             401, "Unauthorized",
@@ -87,7 +90,43 @@ public final class LieGenerator {
             generator.statuses(step);
             generator.replays(step);
         }
+        FalseHistories.of(recorded, honest).forEach(lie -> generator.lies.put(lie.name(), lie));
         return List.copyOf(generator.lies.values());
+    }
+
+    /**
+     * The lies about a call that writes and then reads, from an earlier run of it. The write reaches the server, and all or
+     * some of the reads get the answers from before it.
+     */
+    public static List<Lie> fromThePast(List<RoundTrip> earlier, Responder honest) {
+        LieGenerator generator = new LieGenerator(earlier, honest, new Means(Map.of(), Map.of(), List.of()));
+        Responder past = request -> request.isGet() ? generator.replay(request) : honest.answer(request);
+        generator.add(Kind.PAST, "all reads are from the past", past);
+        for (Step step : generator.steps) {
+            if (step.request().isGet()) {
+                generator.add(Kind.PAST, step, "is from the past", past);
+                generator.add(Kind.PAST, step, "all else is from the past", Integer.MAX_VALUE, honest, past);
+            }
+        }
+        return List.copyOf(generator.lies.values());
+    }
+
+    /** All edits of lines of JSON, such as those of an evidence file. A liar with the key seals the result again. */
+    public static List<BodyEdit> ofLines(String text) {
+        List<String> lines = text.lines().toList();
+        List<BodyEdit> edits = new ArrayList<>();
+        for (String line : lines) {
+            String name = "line " + (lines.indexOf(line) + 1) + " ";
+            edits.add(new BodyEdit(Kind.ROW, name + "dropped", all -> all.replace(line + "\n", "")));
+            edits.add(new BodyEdit(Kind.ROW, name + "doubled", all -> all.replace(line, line + "\n" + line)));
+            for (BodyEdit edit : BodyEdit.of(line, lines)) {
+                edits.add(new BodyEdit(
+                        edit.kind(),
+                        name + edit.name(),
+                        all -> all.replace(line, edit.change().apply(line))));
+            }
+        }
+        return edits;
     }
 
     private void edits(Step step, List<String> others) {
@@ -206,6 +245,13 @@ public final class LieGenerator {
                 return false;
             }
             others.add(reply.body());
+            if (!withoutReceipts(reply.body()).equals(reply.body())) {
+                add(
+                        Kind.OMISSION,
+                        step,
+                        "asks " + name + ", and withholds the receipts",
+                        request -> changed(honest.answer(change.apply(request)), LieGenerator::withoutReceipts));
+            }
         }
         add(Kind.QUESTION, step, "asks " + name, request -> honest.answer(change.apply(request)));
         add(Kind.QUESTION, "all requests ask " + name, request -> {
@@ -213,6 +259,21 @@ public final class LieGenerator {
             return reply.status() == 400 ? honest.answer(request) : reply;
         });
         return true;
+    }
+
+    /** Leaves out each object inside an answer that ties a block to a checkpoint. */
+    private static String withoutReceipts(String body) {
+        JsonText receipt = JsonText.of(body)
+                .all()
+                .filter(value -> !value.path().isEmpty()
+                        && value.children().stream()
+                                .anyMatch(each -> each.name().equals("block_path")))
+                .findFirst()
+                .orElse(null);
+        return receipt == null
+                ? body
+                : withoutReceipts(
+                        receipt.replacedBy("null").replace("[null,", "[").replace("[null]", "[]"));
     }
 
     /** @param parameter gets the old value, or an empty text, and returns name and value, or an empty text */

@@ -96,12 +96,32 @@ class LieGeneratorTest {
     }
 
     @Test
+    void anotherAnswerWithoutItsReceipts() throws IOException {
+        Responder honest = request -> ok("{\"at\":" + request.target().replaceAll(".*=|^\\D*1\\D*$", "0")
+                + ",\"block\":{\"block_path\":[]},\"headers\":[{\"block_path\":[]},{\"block_path\":[]}]}");
+        assertTold(liesAbout(honest, request -> ok(""), 1), "{'at':04,'block':null,'headers':[]}");
+    }
+
+    @Test
+    void thePastAnswersOnlyReads() throws IOException {
+        Request write = new Request("POST", "/api/v1/put", Map.of(), "");
+        List<RoundTrip> earlier = List.of(new RoundTrip(write, ok("then")), new RoundTrip(ASKED, ok("then")));
+        Responder lie = LieGenerator.fromThePast(earlier, request -> ok("now"))
+                .get(0)
+                .teller()
+                .get();
+        assertEquals("now", lie.answer(write).body());
+        assertEquals("then", lie.answer(ASKED).body());
+    }
+
+    @Test
     void aSmallSampleHasEveryKind() throws IOException {
         List<Lie> all = liesAbout(
                 request -> ok("{\"rows\":[" + request.target().length() + "]," + SIGNED + "true\\n\"}"),
                 request -> ok("{}"),
                 1);
-        int kinds = Lie.Kind.values().length;
+        int kinds = (int) all.stream().map(Lie::kind).distinct().count();
+        assertEquals(8, kinds);
         assertEquals(
                 kinds,
                 Lie.sample(all, kinds, Seed.random()).stream()

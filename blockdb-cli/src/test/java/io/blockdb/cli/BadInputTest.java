@@ -150,7 +150,7 @@ final class BadInputTest {
         refused("VALUE is missing; - reads it from standard input, --file from a file", "put", "k");
         refused("missing required parameter: 'KEY'; see 'blockdb-cli get --help'", "get");
         refused("missing required parameter for option '--data-dir' (DIR); see 'blockdb-cli --help'", "-d");
-        refused("table needs one of create, list, alter; see 'blockdb-cli table --help'", "table");
+        refused("table needs one of create, list, alter, implicit; see 'blockdb-cli table --help'", "table");
         refused("--data-dir is empty", "-d", "", "get", "k");
         refused("--raw and --output json contradict each other", "get", "k", "--raw", "--output", "json");
         refused("--prefix cannot be combined with --from or --to", "scan", "--prefix", "a", "--to", "b");

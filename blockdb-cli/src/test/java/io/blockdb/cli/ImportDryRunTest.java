@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,6 +115,31 @@ final class ImportDryRunTest {
                 """,
                 run(file, "--key id --value n --type n=number --dry-run -o json")
                         .out());
+    }
+
+    @Test
+    void knowsTheRuleOfATableAndWhetherTheTableMustExist() throws IOException {
+        String options = "--key id --type n=number -t ruled";
+        run(file("old.csv", "id,n,c\n1,-1,A\n2,1,A\n"), options);
+        cli.run("table", "alter", "ruled", "--require", "n >= 0 and c = 'A'").done();
+        String file = file("rows.csv", "id,n,c\n1,-1,A\n2,-1,A\n3,1,B\n4,1,A\n5,,A\n6,1,B\n");
+        String said = predicted(file, options).out();
+        assertEquals("3 (c = 'A') 5 (n >= 0) 6 (c = 'A')", failedParts(said));
+        assertTrue(said.contains("imported 1, already there 1, failed 4"), said);
+
+        assertEquals(0, cli.run("table", "implicit", "off").exit());
+        assertTrue(predicted(file, "--key id -t ruled").out().contains("failed 6"));
+        assertTrue(predicted(file, "--key id -t typo").out().contains("'typo' was not created"));
+    }
+
+    /** The keys of the rows that fail a rule, each with the part that it fails. */
+    private static String failedParts(String report) {
+        return Pattern.compile("line (\\d+): fail: table '\\w+' requires (.*), which")
+                .matcher(report)
+                .results()
+                .map(found -> (Integer.parseInt(found.group(1)) - 1) + " (" + found.group(2) + ")")
+                .sorted()
+                .collect(Collectors.joining(" "));
     }
 
     @Test

@@ -21,6 +21,33 @@ final class TablesTest {
     }
 
     @Test
+    void aRuleIsSetListedAndRemoved() {
+        assertEquals(2, cli.run("table", "create", "t", "--require", "n >").exit());
+        cli.run("table", "create", "t", "--require", "n > 0").done();
+        cli.run("put", "k", "{}", "--table", "t")
+                .failed(1, "Error: table 't' requires n > 0, which is not true of the value");
+        assertEquals("""
+                name,policy,erasable,declared,entries,entries_estimated,require
+                default,write-once,false,false,0,false,
+                t,write-once,false,true,0,false,n > 0
+                """, cli.run("table", "list", "--output", "csv").done());
+        cli.run("table", "alter", "t", "--require", "").done();
+        cli.run("put", "k", "{}", "--table", "t").done();
+    }
+
+    @Test
+    void switchingImplicitTablesOffNamesThoseThatAreLeftOut() {
+        cli.run("put", "k", "v", "--table", "used").done();
+        CliHarness.Result off = cli.run("table", "implicit", "off");
+        assertEquals("Implicit tables are now off\n", off.out());
+        assertEquals("Note: table 'used' takes no more writes until you run 'table create' for it\n", off.err());
+        assertEquals("Note: implicit tables are off\n", cli.run("table", "list").err());
+        assertEquals(1, cli.run("put", "k", "v", "--table", "typo").exit());
+        cli.run("table", "implicit", "on").done();
+        cli.run("put", "k", "v", "--table", "typo").done();
+    }
+
+    @Test
     void createListAndAlter() {
         assertEquals(
                 "Successfully created table sessions\n",

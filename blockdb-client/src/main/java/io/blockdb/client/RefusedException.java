@@ -95,6 +95,11 @@ public final class RefusedException extends BlockDbClientException {
         return "DUPLICATE_VALUE".equals(problem.reason());
     }
 
+    /** Whether a value fails the rule of its table. The message names the part of the rule. */
+    public boolean isRuleViolated() {
+        return "RULE_VIOLATED".equals(problem.reason());
+    }
+
     /** Whether a retention rule or a legal hold forbids the erasure. */
     public boolean isRetained() {
         return "RETAINED".equals(problem.reason());

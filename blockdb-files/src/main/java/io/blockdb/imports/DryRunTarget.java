@@ -8,6 +8,8 @@ import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.TableRules;
+import io.blockdb.db.find.ValueRule;
 import io.blockdb.rows.OperationLine;
 import io.blockdb.rows.TableLine;
 import io.blockdb.service.EntryDetail;
@@ -49,7 +51,13 @@ public final class DryRunTarget implements ImportTarget {
     private record Refusal(Reason reason, String message) {
         /** Of several refusals, the engine names the first one with the highest rank. */
         int rank() {
-            return reason == Reason.PARTLY_STORED ? 1 : reason == Reason.DUPLICATE_KEY ? 2 : 3;
+            return switch (reason) {
+                case RULE_VIOLATED -> 0;
+                case PARTLY_STORED -> 1;
+                case DUPLICATE_KEY -> 2;
+                case NO_SUCH_TABLE -> 4;
+                default -> 3;
+            };
         }
     }
 
@@ -57,12 +65,14 @@ public final class DryRunTarget implements ImportTarget {
     private final ImportedRange written;
     private final KeyHashTable keys;
     private final Map<TableName, TableInfo> tables = new HashMap<>();
+    private final Map<TableName, ValueRule> rules = new HashMap<>();
     private final DryRunUniqueIndexes claims;
     /** The tables whose stored values are in {@link #claims}. */
     private final Set<TableName> claimsRead = new HashSet<>();
 
     private final Set<TableName> unreadable = new HashSet<>();
     private final Set<String> gaps = new LinkedHashSet<>();
+    private boolean implicitTables = true;
     private boolean full;
     private long replacing;
 
@@ -79,6 +89,9 @@ public final class DryRunTarget implements ImportTarget {
         if (db != null) {
             try {
                 db.tables().forEach(table -> tables.put(table.name(), table));
+                TableRules required = db.now().rules();
+                required.conditions().forEach((table, condition) -> rules.put(table, new ValueRule(table, condition)));
+                implicitTables = required.implicitTables();
                 indexes = db.indexes();
             } catch (IOException | RuntimeException e) {
                 if (ErrorCode.of(e) != ErrorCode.FORBIDDEN) {
@@ -171,6 +184,21 @@ public final class DryRunTarget implements ImportTarget {
 
     /** Null if the operation would add an entry. */
     private @Nullable Refusal refusal(OperationLine operation, long state) {
+        TableName name = operation.table();
+        TableInfo table = tables.get(name);
+        if (!implicitTables && !name.equals(TableName.DEFAULT) && (table == null || !table.declared())) {
+            return new Refusal(
+                    Reason.NO_SUCH_TABLE,
+                    String.valueOf(TableRules.notCreated(name, List.of()).getMessage()));
+        }
+        Refusal ofKey = refusalOfKey(operation, state);
+        ValueRule rule = rules.get(name);
+        String violation =
+                ofKey != null || rule == null || operation.delete() ? null : rule.violation(operation.value());
+        return violation == null ? ofKey : new Refusal(Reason.RULE_VIOLATED, violation);
+    }
+
+    private @Nullable Refusal refusalOfKey(OperationLine operation, long state) {
         if (isVersioned(operation.table())) {
             return operation.delete() && state == ABSENT ? new Refusal(Reason.KEY_ABSENT, "") : null;
         }

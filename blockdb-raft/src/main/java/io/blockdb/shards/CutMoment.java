@@ -7,6 +7,7 @@ import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
+import io.blockdb.db.TableRules;
 import io.blockdb.db.diff.LargeValues;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Consistency;
@@ -231,6 +232,11 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
                     rules.isProved(table.info().name())));
         }
         return tables;
+    }
+
+    @Override
+    public TableRules rules() throws IOException {
+        return firstShard().rules();
     }
 
     @Override

@@ -152,6 +152,11 @@ public final class ShardedStore implements HostedStore {
     }
 
     @Override
+    public String rule(TableName name) throws IOException {
+        return first().database().shard().rule(name);
+    }
+
+    @Override
     public boolean hasUniqueIndex(TableName table) {
         return false;
     }

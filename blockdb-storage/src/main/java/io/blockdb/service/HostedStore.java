@@ -33,6 +33,9 @@ public interface HostedStore extends Store {
     /** The retention rule of a table, as this process knows it. */
     RetentionRule retention(TableName name) throws IOException;
 
+    /** What a table requires of its values, as this process knows it; empty for nothing. */
+    String rule(TableName name) throws IOException;
+
     /** Whether a table has a unique index, so that a put may be refused because of its value. */
     boolean hasUniqueIndex(TableName table) throws IOException;
 

@@ -11,6 +11,7 @@ import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
+import io.blockdb.db.TableRules;
 import io.blockdb.db.TableSize;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -122,6 +123,11 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPre
                     snapshot.isProved(table.name())));
         }
         return tables;
+    }
+
+    @Override
+    public TableRules rules() throws IOException {
+        return snapshot.rules();
     }
 
     @Override

@@ -150,6 +150,11 @@ public final class LocalStore implements HostedStore {
     }
 
     @Override
+    public String rule(TableName name) throws IOException {
+        return replica.database().shard().rule(name);
+    }
+
+    @Override
     public boolean hasUniqueIndex(TableName table) throws IOException {
         return replica.database().indexes().stream()
                 .anyMatch(index -> index.unique() && index.table().equals(table));

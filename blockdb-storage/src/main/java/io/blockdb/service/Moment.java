@@ -9,6 +9,7 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
+import io.blockdb.db.TableRules;
 import io.blockdb.db.TableSize;
 import java.io.IOException;
 import java.util.List;
@@ -95,6 +96,9 @@ public interface Moment {
      * @param sizes whether to say how large each is now
      */
     List<Table> tables(boolean sizes) throws IOException;
+
+    /** What the database requires of new writes. */
+    TableRules rules() throws IOException;
 
     /** The legal holds that stand, sorted by name. */
     List<Hold> holds() throws IOException;

@@ -48,7 +48,8 @@ public interface Store {
      * once the change is durable.
      *
      * @param definitions what to change of one table, in order: {@link Operation.CreateTable} or {@link
-     *     Operation.AlterTable}, {@link Operation.SetRetention} and {@link Operation.SetProved}. Or one {@link Operation.CreateIndex}, {@link
+     *     Operation.AlterTable}, {@link Operation.SetRetention}, {@link Operation.SetProved} and {@link Operation.SetRule}.
+     *     Or one {@link Operation.SetImplicitTables}, {@link Operation.CreateIndex}, {@link
      *     Operation.DeleteIndex}, {@link Operation.PlaceHold} or {@link Operation.ReleaseHold}
      * @return its entries in the first ledger
      */

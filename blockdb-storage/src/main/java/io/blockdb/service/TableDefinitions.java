@@ -12,13 +12,23 @@ import org.jspecify.annotations.Nullable;
 public final class TableDefinitions {
     private TableDefinitions() {}
 
+    /** Creates a table without a rule. */
+    public static List<Operation> create(
+            Operation.CreateTable table, @Nullable Duration keep, @Nullable Duration eraseAfter, boolean proved) {
+        return create(table, keep, eraseAfter, proved, null);
+    }
+
     /**
-     * Creates a table. A period is null if none was given.
+     * Creates a table. A period or the rule is null if none was given.
      *
      * @throws IllegalArgumentException if the periods are not valid
      */
     public static List<Operation> create(
-            Operation.CreateTable table, @Nullable Duration keep, @Nullable Duration eraseAfter, boolean proved) {
+            Operation.CreateTable table,
+            @Nullable Duration keep,
+            @Nullable Duration eraseAfter,
+            boolean proved,
+            @Nullable String rule) {
         List<Operation> definitions = new ArrayList<>(List.of(table));
         if (keep != null || eraseAfter != null) {
             definitions.add(Operation.SetRetention.of(table.table(), keep, eraseAfter));
@@ -26,11 +36,24 @@ public final class TableDefinitions {
         if (proved) {
             definitions.add(new Operation.SetProved(table.table(), true));
         }
+        if (rule != null && !rule.isBlank()) {
+            definitions.add(new Operation.SetRule(table.table(), rule));
+        }
         return definitions;
     }
 
+    /** Changes what is not null, and leaves the rule as it is. */
+    public static List<Operation> alter(
+            TableName table,
+            @Nullable Boolean erasable,
+            @Nullable Duration keep,
+            @Nullable Duration eraseAfter,
+            @Nullable Boolean proved) {
+        return alter(table, erasable, keep, eraseAfter, proved, null);
+    }
+
     /**
-     * Changes what is not null.
+     * Changes what is not null. An empty rule removes the rule.
      *
      * @throws IllegalArgumentException if all is null, or the periods are not valid
      */
@@ -39,7 +62,8 @@ public final class TableDefinitions {
             @Nullable Boolean erasable,
             @Nullable Duration keep,
             @Nullable Duration eraseAfter,
-            @Nullable Boolean proved) {
+            @Nullable Boolean proved,
+            @Nullable String rule) {
         List<Operation> changes = new ArrayList<>();
         if (keep != null || eraseAfter != null) {
             changes.add(Operation.SetRetention.of(table, keep, eraseAfter));
@@ -51,9 +75,12 @@ public final class TableDefinitions {
         if (proved != null) {
             changes.add(new Operation.SetProved(table, proved));
         }
+        if (rule != null) {
+            changes.add(new Operation.SetRule(table, rule));
+        }
         if (changes.isEmpty()) {
             throw new IllegalArgumentException(
-                    "erasable is missing, and so are keep, erase_after and proved: say what to change");
+                    "erasable is missing, and so are keep, erase_after, proved and require: say what to change");
         }
         return changes;
     }

@@ -5,6 +5,7 @@ import io.blockdb.client.Table;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
+import io.blockdb.db.TableRules;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
@@ -58,6 +59,11 @@ record TransactionMoment(Moment outside, Tx transaction) implements Moment {
     @Override
     public List<Table> tables(boolean sizes) throws IOException {
         return outside.tables(sizes);
+    }
+
+    @Override
+    public TableRules rules() throws IOException {
+        return outside.rules();
     }
 
     @Override

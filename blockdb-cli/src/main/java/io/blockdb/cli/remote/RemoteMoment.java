@@ -16,6 +16,7 @@ import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
+import io.blockdb.db.TableRules;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
@@ -132,6 +133,11 @@ final class RemoteMoment implements Moment {
     @Override
     public List<Table> tables(boolean sizes) throws IOException {
         return listTables(sizes).tables();
+    }
+
+    @Override
+    public TableRules rules() throws IOException {
+        return listTables(false).rules();
     }
 
     @Override

@@ -172,6 +172,8 @@ public final class RemoteStore implements Store {
             call = AdminCalls.placeHold(hold);
         } else if (first instanceof Operation.ReleaseHold hold) {
             call = AdminCalls.releaseHold(hold);
+        } else if (first instanceof Operation.SetImplicitTables set) {
+            call = AdminCalls.setImplicitTables(set.allowed());
         } else {
             call = AdminCalls.defineTable(definitions);
         }

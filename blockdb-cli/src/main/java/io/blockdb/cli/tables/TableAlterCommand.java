@@ -22,17 +22,19 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code table alter}: changes whether and when values can be erased, and whether a table is proved. */
+/** {@code table alter}: changes the rule of a table, whether and when values can be erased, and whether it is proved. */
 @Command(
         name = "alter",
-        description = "Change when values can be erased, or whether a table is proved.",
+        description = "Change a table's rule, when values can be erased, or whether it is proved.",
         footer = {
             "",
-            "--erasable applies to values that are written from now on. The periods also apply to older ones.",
+            "--require and --erasable apply to values that are written from now on. The periods also apply to",
+            "older ones.",
             "",
             "Examples:",
             "  blockdb-cli table alter people --erasable on",
             "  blockdb-cli table alter payments --proved",
+            "  blockdb-cli table alter payments --require 'amount >= 0'",
             "  blockdb-cli table alter contracts --keep 10y",
             "  blockdb-cli table alter people --erase-after 90d"
         })
@@ -62,6 +64,12 @@ final class TableAlterCommand extends BaseCommand {
             description = "Whether get, history and scan can prove that nothing is missing; default: on.")
     private @Nullable Switch proved;
 
+    @Option(
+            names = "--require",
+            paramLabel = "CONDITION",
+            description = "Refuse values that do not meet this condition, written as for find; '' removes it.")
+    private @Nullable String rule;
+
     @Mixin
     private RetentionOptions retention;
 
@@ -74,15 +82,16 @@ final class TableAlterCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         TableName table = TableNames.parseWritable(name);
-        if (erasable == null && proved == null && !retention.given()) {
-            throw new UsageException("say what to change: --erasable, --keep, --erase-after or --proved");
+        if (erasable == null && proved == null && rule == null && !retention.given()) {
+            throw new UsageException("say what to change: --erasable, --keep, --erase-after, --proved or --require");
         }
         List<Operation> changes = TableDefinitions.alter(
                 table,
                 erasable == null ? null : erasable == Switch.ON,
                 retention.keep(),
                 retention.eraseAfter(),
-                proved == null ? null : proved == Switch.ON);
+                proved == null ? null : proved == Switch.ON,
+                rule);
         Optional<Commit> confirmed = database().signing(db -> {
             if (!retention.confirm(session(), db, table)) {
                 return Optional.empty();

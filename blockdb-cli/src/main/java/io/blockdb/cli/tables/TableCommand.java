@@ -9,13 +9,18 @@ import picocli.CommandLine.Command;
 @Command(
         name = "table",
         description = "Create, list and alter tables.",
-        subcommands = {TableCreateCommand.class, TableListCommand.class, TableAlterCommand.class},
-        synopsisSubcommandLabel = "create|list|alter",
+        subcommands = {
+            TableCreateCommand.class,
+            TableListCommand.class,
+            TableAlterCommand.class,
+            TableImplicitCommand.class
+        },
+        synopsisSubcommandLabel = "create|list|alter|implicit",
         footer = {"", "Examples:", "  blockdb-cli table create sessions --policy versioned", "  blockdb-cli table list"
         })
 public final class TableCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
-        throw new UsageException("table needs one of create, list, alter; see 'blockdb-cli table --help'");
+        throw new UsageException("table needs one of create, list, alter, implicit; see 'blockdb-cli table --help'");
     }
 }

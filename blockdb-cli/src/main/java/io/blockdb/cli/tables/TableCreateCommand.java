@@ -69,6 +69,12 @@ final class TableCreateCommand extends BaseCommand {
     @Option(names = "--proved", description = "Let get, history and scan prove that nothing is missing.")
     private boolean proved;
 
+    @Option(
+            names = "--require",
+            paramLabel = "CONDITION",
+            description = "Refuse values that do not meet this condition, written as for find.")
+    private @Nullable String rule;
+
     @Mixin
     private RetentionOptions retention;
 
@@ -88,7 +94,11 @@ final class TableCreateCommand extends BaseCommand {
             throw new UsageException("--erase-after needs --erasable");
         }
         List<Operation> definitions = TableDefinitions.create(
-                new Operation.CreateTable(table, chosen, erasable), retention.keep(), retention.eraseAfter(), proved);
+                new Operation.CreateTable(table, chosen, erasable),
+                retention.keep(),
+                retention.eraseAfter(),
+                proved,
+                rule);
         Optional<Commit> confirmed = database().writing(db -> {
             if (!retention.confirm(session(), db, table)) {
                 return Optional.empty();

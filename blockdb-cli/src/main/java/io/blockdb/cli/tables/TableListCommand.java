@@ -9,6 +9,7 @@ import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
+import io.blockdb.db.TableRules;
 import io.blockdb.db.TableSize;
 import io.blockdb.service.Moment;
 import io.blockdb.text.CountFormat;
@@ -66,7 +67,9 @@ final class TableListCommand extends BaseCommand {
     }
 
     private int list(Database db, OutputFormat format) throws IOException {
-        List<Moment.Table> tables = db.now().tables(true);
+        Moment now = db.now();
+        List<Moment.Table> tables = now.tables(true);
+        TableRules rules = now.rules();
         boolean shown = format == OutputFormat.TABLE;
         List<Column> columns = format == OutputFormat.RAW ? COLUMNS.subList(0, RAW_COLUMNS) : COLUMNS;
         // The periods are listed only if a table has one.
@@ -79,6 +82,10 @@ final class TableListCommand extends BaseCommand {
         boolean proved = format != OutputFormat.RAW && tables.stream().anyMatch(Moment.Table::proved);
         if (proved) {
             all.add(Column.flag("proved", "PROVED"));
+        }
+        boolean required = format != OutputFormat.RAW && !rules.conditions().isEmpty();
+        if (required) {
+            all.add(Column.text("require", "REQUIRE"));
         }
         try (Rows rows = Rows.of(format, session(), all)) {
             for (Moment.Table listed : tables) {
@@ -100,8 +107,14 @@ final class TableListCommand extends BaseCommand {
                 if (proved) {
                     row.add(listed.proved());
                 }
+                if (required) {
+                    row.add(rules.conditions().get(table.name()));
+                }
                 rows.add(row.toArray());
             }
+        }
+        if (!rules.implicitTables()) {
+            session().messages().note("implicit tables are off");
         }
         return ExitCode.DONE;
     }

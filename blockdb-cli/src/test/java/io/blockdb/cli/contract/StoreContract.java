@@ -26,6 +26,7 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.TableRules;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Consistency;
@@ -49,6 +50,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -517,6 +519,40 @@ public abstract class StoreContract {
                 store().define(new Operation.ReleaseHold("case", "closed"), "").existing());
         assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.ReleaseHold("case", ""), ""));
         assertEquals(List.of(), read(ReadPoint.NOW).holds());
+    }
+
+    @Test
+    void keepsTheRulesOfTables() throws IOException {
+        TableName table = filled();
+        TableName typo = TableName.of("typo");
+        assertFails(ErrorCode.INVALID, () -> store().define(new Operation.SetRule(table, "n >"), ""));
+        assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.SetRule(typo, "n > 0"), ""));
+        assertFalse(store().define(new Operation.SetRule(table, "n > 0"), "").existing());
+        assertFalse(store().define(new Operation.SetImplicitTables(false), "").existing());
+        try {
+            assertEquals(
+                    new TableRules(false, Map.of(table, "n > 0")),
+                    read(ReadPoint.NOW).rules());
+            for (int i = 0; i < KEYS; i++) {
+                WriteBatch bad = new WriteBatch()
+                        .put(table, bytes("good"), bytes("{\"n\":1}"))
+                        .put(table, bytes(key(i)), bytes("{\"n\":0}"));
+                RefusedException refusal = assertThrows(RefusedException.class, () -> write(bad));
+                assertEquals(RefusedException.Reason.RULE_VIOLATED, refusal.reason());
+                assertEquals(List.of(1), refusal.operations());
+                assertTrue(refusal.getMessage().contains("requires n > 0"), refusal::getMessage);
+            }
+            assertFails(ErrorCode.NOT_FOUND, () -> write(new WriteBatch().put(typo, bytes("k"), bytes("v"))));
+            Tx transaction = Task.await(store().begin(WRITING));
+            transaction.put(table, bytes("good"), bytes("{}"), 0);
+            assertFails(ErrorCode.INVALID, () -> Task.await(transaction.commit(List.of(), Runnable::run)));
+            assertNull(get(table, "good"));
+            write(new WriteBatch().put(table, bytes("good"), bytes("{\"n\":1}")));
+        } finally {
+            store().define(new Operation.SetImplicitTables(true), "");
+            store().define(new Operation.SetRule(table, ""), "");
+        }
+        assertEquals(TableRules.NONE, read(ReadPoint.NOW).rules());
     }
 
     @Test

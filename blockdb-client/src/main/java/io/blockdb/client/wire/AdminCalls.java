@@ -45,7 +45,11 @@ public final class AdminCalls {
         }
         TableName table = first instanceof Operation.AlterTable alter
                 ? alter.table()
-                : first instanceof Operation.SetProved set ? set.table() : ((Operation.SetRetention) first).table();
+                : first instanceof Operation.SetRule rule
+                        ? rule.table()
+                        : first instanceof Operation.SetProved set
+                                ? set.table()
+                                : ((Operation.SetRetention) first).table();
         return done(new ApiRequest("PATCH", "/api/v1/tables", body, ApiRequest.Idempotency.UNSAFE_WRITE)
                 .segment(table.toString()));
     }
@@ -59,6 +63,8 @@ public final class AdminCalls {
             json.writeBooleanField("erasable", alter.erasable());
         } else if (definition instanceof Operation.SetProved set) {
             json.writeBooleanField("proved", set.proved());
+        } else if (definition instanceof Operation.SetRule set) {
+            json.writeStringField("require", set.condition());
         } else {
             Operation.SetRetention set = (Operation.SetRetention) definition;
             period(json, "keep", set.keep());
@@ -70,6 +76,14 @@ public final class AdminCalls {
         if (seconds != Operation.SetRetention.UNCHANGED) {
             json.writeStringField(field, RetentionRule.text(Duration.ofSeconds(seconds)));
         }
+    }
+
+    /** Switches implicit tables on or off. A late repetition could undo what somebody else has set. */
+    public static ApiCall<ResponseFields> setImplicitTables(boolean allowed) {
+        return done(ApiRequest.post(
+                "/api/v1/implicit-tables",
+                ApiRequest.Idempotency.UNSAFE_WRITE,
+                json -> json.writeBooleanField("allowed", allowed)));
     }
 
     /** Places a hold. Placing it again changes nothing. */

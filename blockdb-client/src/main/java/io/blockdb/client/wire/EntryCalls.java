@@ -6,7 +6,9 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.TableRules;
 import io.blockdb.db.TableSize;
+import io.blockdb.proof.MalformedException;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
@@ -15,7 +17,9 @@ import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The calls that read entries. Their {@code at} is a height, a cut or a time as a text, or null for the present. */
@@ -29,7 +33,7 @@ public final class EntryCalls {
      * @param entries the number of its entries
      */
     public record Tables(
-            List<Moment.Table> tables, @Nullable Cut cut, long entries) {}
+            List<Moment.Table> tables, @Nullable Cut cut, long entries, TableRules rules) {}
 
     /**
      * An entry that a watch delivers.
@@ -84,8 +88,18 @@ public final class EntryCalls {
         return ApiRequest.get("/api/v1/tables")
                 .with("at", at)
                 .with("sizes", sizes)
-                .reading(all ->
-                        new Tables(all.objects("tables", EntryCalls::table), cut(all), all.number("entries", 0)));
+                .reading(all -> new Tables(
+                        all.objects("tables", EntryCalls::table), cut(all), all.number("entries", 0), rules(all)));
+    }
+
+    private static TableRules rules(ResponseFields all) throws IOException, MalformedException {
+        Map<TableName, String> conditions = new HashMap<>();
+        for (ResponseFields table : all.objects("tables", each -> each)) {
+            if (table.has("require")) {
+                conditions.put(TableName.of(table.text("name")), table.text("require"));
+            }
+        }
+        return new TableRules(!all.has("implicit_tables") || all.isTrue("implicit_tables"), conditions);
     }
 
     private static Moment.Table table(ResponseFields table) throws IOException {

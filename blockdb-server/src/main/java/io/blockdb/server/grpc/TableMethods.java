@@ -7,6 +7,7 @@ import io.blockdb.db.Hold;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.TableRules;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Moment;
 import io.blockdb.service.TableDefinitions;
@@ -25,6 +26,8 @@ import io.blockdb.v1.PlaceHoldResponse;
 import io.blockdb.v1.Policy;
 import io.blockdb.v1.ReleaseHoldRequest;
 import io.blockdb.v1.ReleaseHoldResponse;
+import io.blockdb.v1.SetImplicitTablesRequest;
+import io.blockdb.v1.SetImplicitTablesResponse;
 import io.blockdb.v1.Table;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,6 +57,11 @@ final class TableMethods {
                         AlterTableRequest.parser(),
                         TableMethods::alter),
                 GrpcMethod.unary(
+                        GrpcMethod.named("SetImplicitTables"),
+                        GrpcMethod.Access.WRITE,
+                        SetImplicitTablesRequest.parser(),
+                        TableMethods::setImplicit),
+                GrpcMethod.unary(
                         GrpcMethod.named("ListHolds"),
                         GrpcMethod.Access.READ,
                         ListHoldsRequest.parser(),
@@ -75,7 +83,9 @@ final class TableMethods {
         GuardedStore store = call.guard().store();
         CompletableFuture<Moment> moment = store.read(GrpcArguments.at(call, store, request.getOptions(), false));
         return Task.after(moment, call.workers(), () -> {
-            ListTablesResponse.Builder answer = ListTablesResponse.newBuilder();
+            TableRules rules = moment.join().rules();
+            ListTablesResponse.Builder answer =
+                    ListTablesResponse.newBuilder().setImplicitTablesOff(!rules.implicitTables());
             for (Moment.Table table : moment.join().tables(request.getSizes())) {
                 Table.Builder shown = Table.newBuilder()
                         .setName(table.info().name().toString())
@@ -85,6 +95,7 @@ final class TableMethods {
                                         : Policy.POLICY_WRITE_ONCE)
                         .setErasable(table.info().erasable())
                         .setProved(table.proved())
+                        .setRequire(rules.of(table.info().name()))
                         .setKeep(text(table.retention().keep()))
                         .setEraseAfter(text(table.retention().eraseAfter()));
                 answer.addTables(
@@ -109,7 +120,8 @@ final class TableMethods {
                                 new Operation.CreateTable(named(request.getName()), policy, request.getErasable()),
                                 period("keep", request.getKeep()),
                                 period("erase_after", request.getEraseAfter()),
-                                request.getProved()))
+                                request.getProved(),
+                                request.getRequire()))
                 .thenApply(commit ->
                         CreateTableResponse.newBuilder().setCommit(commit).build());
     }
@@ -123,9 +135,20 @@ final class TableMethods {
                                 request.hasErasable() ? request.getErasable() : null,
                                 period("keep", request.getKeep()),
                                 period("erase_after", request.getEraseAfter()),
-                                request.hasProved() ? request.getProved() : null))
+                                request.hasProved() ? request.getProved() : null,
+                                request.hasRequire() ? request.getRequire() : null))
                 .thenApply(commit ->
                         AlterTableResponse.newBuilder().setCommit(commit).build());
+    }
+
+    private static CompletableFuture<SetImplicitTablesResponse> setImplicit(
+            GrpcCall call, SetImplicitTablesRequest request) throws IOException {
+        if (!request.hasAllowed()) {
+            throw new IllegalArgumentException("allowed is missing: give true or false");
+        }
+        return define(call, List.of(new Operation.SetImplicitTables(request.getAllowed())))
+                .thenApply(commit ->
+                        SetImplicitTablesResponse.newBuilder().setCommit(commit).build());
     }
 
     private static @Nullable Duration period(String field, String text) {

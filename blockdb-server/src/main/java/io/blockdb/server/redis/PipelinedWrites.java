@@ -103,6 +103,7 @@ final class PipelinedWrites {
             return false;
         }
         client.store().check(call.table(), true);
+        boolean ruled = !client.store().rule(call.table()).isEmpty();
         // The reply must not run out of memory after the keys were changed.
         reply.reserve(RedisReply.OK_LENGTH);
         Group last = groups.isEmpty() ? null : groups.get(groups.size() - 1);
@@ -120,8 +121,10 @@ final class PipelinedWrites {
         call.run(group.keys, reply);
         group.calls.add(call);
         boolean expires = !call.is("mset") && request.size() > 3;
-        group.doubtful |=
-                expires || tables.hasUniqueIndex(call.table()) || client.store().waitsForMembers();
+        group.doubtful |= expires
+                || ruled
+                || tables.hasUniqueIndex(call.table())
+                || client.store().waitsForMembers();
         if (group != last) {
             groups.add(group);
         }

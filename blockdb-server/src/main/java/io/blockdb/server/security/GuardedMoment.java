@@ -5,6 +5,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
+import io.blockdb.db.TableRules;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
@@ -17,7 +18,9 @@ import io.blockdb.service.StoreScan;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -142,6 +145,14 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
             }
         }
         return shown;
+    }
+
+    @Override
+    public TableRules rules() throws IOException {
+        TableRules all = moment.rules();
+        Map<TableName, String> shown = new HashMap<>(all.conditions());
+        shown.keySet().removeIf(table -> !caller.mayAudit() && !caller.mayRead(table) && !caller.mayWrite(table));
+        return new TableRules(all.implicitTables(), shown);
     }
 
     @Override

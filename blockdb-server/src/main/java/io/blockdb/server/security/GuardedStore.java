@@ -12,6 +12,7 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
+import io.blockdb.db.TableRules;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Entry;
@@ -284,6 +285,12 @@ public final class GuardedStore implements HostedStore {
         if (definition instanceof Operation.ReleaseHold release) {
             return "released hold " + release.name();
         }
+        if (definition instanceof Operation.SetRule set) {
+            return "set the rule of table " + set.table();
+        }
+        if (definition instanceof Operation.SetImplicitTables set) {
+            return "switched implicit tables " + (set.allowed() ? "on" : "off");
+        }
         return definition instanceof Operation.SetRetention set ? "set the retention of table " + set.table() : null;
     }
 
@@ -291,7 +298,16 @@ public final class GuardedStore implements HostedStore {
     public Commit createForWriter(Operation.CreateTable table) throws IOException {
         Caller caller = Task.await(guard.confirm(Consistency.LINEARIZABLE, 0));
         caller.requireWrite(table.table());
+        checkImplicit(table.table());
         return store.define(table, caller.id());
+    }
+
+    /** Fails if a write would have to create a table, and implicit tables are off. */
+    public void checkImplicit(TableName table) throws IOException {
+        if (!Task.await(store.read(ReadPoint.NOW)).rules().implicitTables()
+                && !store.table(table).declared()) {
+            throw TableRules.notCreated(table, List.of());
+        }
     }
 
     @Override
@@ -325,6 +341,11 @@ public final class GuardedStore implements HostedStore {
     @Override
     public RetentionRule retention(TableName name) throws IOException {
         return store.retention(table(name).name());
+    }
+
+    @Override
+    public String rule(TableName name) throws IOException {
+        return store.rule(table(name).name());
     }
 
     @Override

@@ -50,6 +50,7 @@ import io.blockdb.v1.ReleaseHoldRequest;
 import io.blockdb.v1.ResolveTransactionRequest;
 import io.blockdb.v1.ScanRequest;
 import io.blockdb.v1.ScanResponse;
+import io.blockdb.v1.SetImplicitTablesRequest;
 import io.blockdb.v1.StreamWriteRequest;
 import io.blockdb.v1.StreamWriteResponse;
 import io.blockdb.v1.TransactRequest;
@@ -209,6 +210,9 @@ final class GrpcRightsTest {
                 new Row(
                         Set.of(Kind.ADMIN),
                         AlterTableRequest.newBuilder().setName("new").setErasable(true)),
+                new Row(
+                        Set.of(Kind.ADMIN),
+                        SetImplicitTablesRequest.newBuilder().setAllowed(true)),
                 new Row(Set.of(Kind.AUDITOR, Kind.ADMIN), ListHoldsRequest.newBuilder()),
                 new Row(
                         Set.of(Kind.ADMIN),

@@ -49,6 +49,7 @@ import io.blockdb.v1.Policy;
 import io.blockdb.v1.PutRequest;
 import io.blockdb.v1.PutResponse;
 import io.blockdb.v1.ReleaseHoldRequest;
+import io.blockdb.v1.SetImplicitTablesRequest;
 import io.blockdb.v1.Table;
 import io.grpc.Status.Code;
 import java.io.IOException;
@@ -105,6 +106,27 @@ abstract class GrpcTablesContract {
         refusal(
                 Code.INVALID_ARGUMENT,
                 () -> client.call(AlterTableRequest.newBuilder().setErasable(true)));
+    }
+
+    @Test
+    void tablesHaveRulesAndCanBeRequiredToExist() throws IOException {
+        client.call(CreateTableRequest.newBuilder().setName("ruled").setRequire("n > 0"));
+        PutRequest.Builder put = GrpcClient.put("ruled", "k", "{\"n\":0}");
+        refusal(Code.INVALID_ARGUMENT, () -> write(put));
+        refusal(Code.INVALID_ARGUMENT, () -> client.call(SetImplicitTablesRequest.newBuilder()));
+        client.call(SetImplicitTablesRequest.newBuilder().setAllowed(false));
+        try {
+            refusal(Code.NOT_FOUND, () -> write(put.clone().setTable("typo")));
+            client.call(AlterTableRequest.newBuilder().setName("ruled").setErasable(true));
+            ListTablesResponse listed = client.call(ListTablesRequest.newBuilder(), ListTablesResponse.parser());
+            assertTrue(listed.getImplicitTablesOff());
+            assertTrue(listed.getTablesList().stream()
+                    .anyMatch(table -> table.getRequire().equals("n > 0")));
+        } finally {
+            client.call(SetImplicitTablesRequest.newBuilder().setAllowed(true));
+        }
+        client.call(AlterTableRequest.newBuilder().setName("ruled").setRequire(""));
+        write(put);
     }
 
     private List<Hold> holds() {

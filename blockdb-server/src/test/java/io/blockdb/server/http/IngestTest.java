@@ -446,6 +446,52 @@ class IngestTest {
     }
 
     @Test
+    void anEventThatFailsTheRuleIsABadEvent() throws IOException {
+        db.createTable(TableName.of(table), TablePolicy.WRITE_ONCE, false);
+        db.setRule(TableName.of(table), "id > 0 and n > 0", "");
+        String body = "{\"id\":1,\"n\":1}\n{\"id\":2}\n{\"id\":0,\"n\":1}\n{\"id\":3,\"n\":0}";
+
+        assertRefused(400, "line 2: table '" + table + "' requires n > 0,", () -> send(body));
+        Answer kept = keeping(body);
+        assertCounts("written 1, refused 3", kept);
+        assertTrue(kept.body().matches(".*:2,[^}]*n > 0.*:4,[^}]*n > 0.*:3,[^}]*id > 0.*"), kept::body);
+    }
+
+    @Test
+    void withoutImplicitTablesItCreatesNoneAndFeedsNoneThatWasOnlyWrittenTo() throws IOException {
+        db.put(TableName.of(table + "r"), new byte[1], new byte[1]);
+        db.setImplicitTables(false, "");
+        try {
+            assertRefused(404, "'" + table + "' was not created", () -> send(A));
+            db.createTable(TableName.of(table), TablePolicy.WRITE_ONCE, false);
+            assertCounts("written 1", send(A));
+            byte[] event = A.getBytes(UTF_8);
+            assertRefused(
+                    404,
+                    "r' was not created",
+                    () -> send(server.port(), table + "r?key=id&refused=" + table, event, admin));
+        } finally {
+            db.setImplicitTables(true, "");
+        }
+    }
+
+    @Test
+    void aWriterWhoMayNotReadLearnsTheRuleOfItsTableAndNoOlderValue() throws IOException {
+        send("{\"id\":1,\"pin\":2}");
+        db.createTable(TableName.of(table + "other"), TablePolicy.WRITE_ONCE, false);
+        db.setRule(TableName.of(table), "pin > 1000", "");
+        db.setRule(TableName.of(table + "other"), "secret = 1", "");
+        String writer = token(table, new Grant(Role.WRITER, TableName.of(table)));
+
+        assertEquals(
+                as(writer, "key=id", "{\"id\":1,\"pin\":3}").body(),
+                as(writer, "key=id", "{\"id\":1,\"pin\":2}").body());
+        String listed =
+                RunningServer.at(server.port()).get("/api/v1/tables", writer).body();
+        assertTrue(listed.contains("pin > 1000") && !listed.contains("secret"), listed);
+    }
+
+    @Test
     void aWriterWhoMayNotReadRepeatsItsOwnEventsAndCannotGuessOthers() throws IOException {
         String writer = token(table, new Grant(Role.WRITER, TableName.of(table)));
         assertCounts("written 3", as(writer, "key=id", events(0, 3)));

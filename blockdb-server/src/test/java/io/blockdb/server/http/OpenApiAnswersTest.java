@@ -12,6 +12,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.Principals;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.server.http.RunningServer.Answer;
@@ -93,6 +94,9 @@ class OpenApiAnswersTest {
             new AskingWithBadParameters(asking, description).everything();
             bodies();
             asking.everywhere(406, request -> request.header("Accept: application/xml"));
+            server.fail(new RefusedException(RefusedException.Reason.OLDER_MEMBER, List.of(), "upgrade it"), true);
+            ask("setImplicitTables").expect(409);
+            server.fail(null, false);
             asking.everywhere(409, request -> request);
             failures(server);
         }
@@ -150,6 +154,11 @@ class OpenApiAnswersTest {
         ask("createTable")
                 .body("{\"name\":\"customers\",\"policy\":\"write-once\"}")
                 .expect(409);
+        ask("setImplicitTables").expect(200);
+        ask("listTables").expect(200);
+        ask("setImplicitTables").body("{}").expect(400);
+        ask("setImplicitTables").body("{\"allowed\":true}").expect(200);
+        ask("createTable").body("{\"name\":\"ruled\",\"require\":\"n > 0\"}").expect(201);
         ask("createIndex").expect(201);
         ask("createIndex").expect(200);
         ask("createIndex")

@@ -1,11 +1,13 @@
 package io.blockdb.server.redis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -25,6 +27,8 @@ class PipelineTest {
             db.createTable(RedisTables.of(1), TablePolicy.VERSIONED, false);
             db.createUniqueIndex(RedisTables.of(1), "numbers", "n", "");
             db.put(RedisTables.of(2), new byte[1], new byte[1]);
+            db.createTable(RedisTables.of(3), TablePolicy.VERSIONED, false);
+            db.setRule(RedisTables.of(3), "n > 0", "");
         }
         server = RedisFixture.start(directory, Map.of());
     }
@@ -58,6 +62,29 @@ class PipelineTest {
             String replies = client.say("SET k 1", "SET two {\"n\":1}", "SET k 2", "SET k 3");
             assertTrue(replies.matches("\\+OK -ERR [^+]*unique[^+]* \\+OK \\+OK"), replies);
             assertEquals("1 2 3", RedisServerTest.history(client, "k"));
+        }
+    }
+
+    @Test
+    void aRuleRefusesOnlyTheCommandThatBreaksIt() throws IOException {
+        try (RespClient client = server.connect()) {
+            assertEquals("+OK +OK", client.say("SELECT 3", "SET one {\"n\":1}"));
+            String replies = client.say("SET k {\"n\":1}", "SET two {\"n\":0}", "SET k {\"n\":2}", "APPEND k x");
+            assertTrue(replies.matches("\\+OK -ERR [^+]*requires n > 0[^+]* \\+OK -ERR [^+]*JSON[^+]*"), replies);
+            assertTrue(client.say("GET k").contains(":2}"));
+        }
+    }
+
+    @Test
+    void withoutImplicitTablesAWriteCreatesNone() throws IOException {
+        server.http("POST", "/api/v1/implicit-tables", "{\"allowed\":false}");
+        try (RespClient client = server.connect()) {
+            assertTrue(client.say("SELECT 4", "SET k 1").startsWith("+OK -ERR table 'redis-4' was not created"));
+            assertThrows(FileNotFoundException.class, () -> server.http("PUT", "/typo/key/k", "{\"value\":\"v\"}"));
+            server.http("POST", "/api/v1/tables", "{\"name\":\"redis-4\",\"policy\":\"versioned\"}");
+            assertEquals("+OK", client.say("SET k 1"));
+        } finally {
+            server.http("POST", "/api/v1/implicit-tables", "{\"allowed\":true}");
         }
     }
 

@@ -9,6 +9,7 @@ import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Deadline;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
@@ -130,7 +131,7 @@ final class IngestWriter {
         }
         Set<Integer> named = Set.of();
         if (!OVERTAKEN.contains(refusal.reason())) {
-            if (refusal.operations().isEmpty()) {
+            if (refusal.operations().isEmpty() || refusal.reason() == Reason.NO_SUCH_TABLE) {
                 return CompletableFuture.failedFuture(failure);
             }
             named = new HashSet<>(refusal.operations());
@@ -147,13 +148,14 @@ final class IngestWriter {
         return compare(rest);
     }
 
-    /** The problem of an event that a unique index refuses. The engine describes only the first one of a batch. */
+    /** The problem of an event that a rule or a unique index refuses. For an index, the engine describes only the first one. */
     private static HttpProblem broken(RefusedException refusal, int operation) {
         return new HttpProblem(
-                        refusal.reason() == Reason.INVALID
+                        ErrorCode.of(refusal) == ErrorCode.INVALID
                                 ? HttpProblem.Kind.INVALID_REQUEST
                                 : HttpProblem.Kind.CONFLICT,
-                        refusal.operations().get(0) == operation
+                        refusal.reason() == Reason.RULE_VIOLATED
+                                        || refusal.operations().get(0) == operation
                                 ? InputSanitizer.message(String.valueOf(refusal.getMessage()))
                                 : "a unique index already has a value of this event")
                 .with("reason", refusal.reason().name());

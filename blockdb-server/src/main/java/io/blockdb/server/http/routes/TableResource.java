@@ -8,6 +8,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.TableRules;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestBodyReader;
@@ -43,6 +44,11 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
                         "/api/v1/tables",
                         RouteAccess.ADMIN,
                         RequestBodyReader.small(TableResource::create)),
+                new Route(
+                        HandlerType.POST,
+                        "/api/v1/implicit-tables",
+                        RouteAccess.ADMIN,
+                        RequestBodyReader.small(TableResource::setImplicit)),
                 new Route(HandlerType.GET, "/api/v1/tables/{name}/due", RouteAccess.ADMIN, TableResource::due),
                 new Route(HandlerType.PATCH, "/api/v1/tables/{name}", RouteAccess.ADMIN, alter),
                 // For clients without PATCH, such as the JDK's HttpURLConnection.
@@ -57,11 +63,16 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
                 page -> HttpReplies.success(ctx, json -> {
                     page.writeHead(json);
                     json.writeNumberField("entries", page.moment().entries());
+                    TableRules rules = page.moment().rules();
+                    if (!rules.implicitTables()) {
+                        json.writeBooleanField("implicit_tables", false);
+                    }
                     json.writeArrayFieldStart("tables");
                     for (Moment.Table table : page.moment().tables(sizes)) {
                         TableInfo info = table.info();
                         json.writeStartObject();
                         table(json, info.name(), info.policy(), info.erasable(), table.retention(), table.proved());
+                        condition(json, rules.of(info.name()));
                         json.writeBooleanField("declared", info.declared());
                         if (table.size() != null) {
                             json.writeNumberField("entries", table.size().entries());
@@ -96,9 +107,16 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
         }
     }
 
+    private static void condition(JsonGenerator json, String condition) throws IOException {
+        if (!condition.isEmpty()) {
+            json.writeStringField("require", condition);
+        }
+    }
+
     private static void create(Context ctx) throws IOException {
         GuardedStore store = LedgerResolver.store(ctx);
-        JsonBody body = HttpArguments.body(ctx, "name", "policy", "erasable", "keep", "erase_after", "proved");
+        JsonBody body =
+                HttpArguments.body(ctx, "name", "policy", "erasable", "keep", "erase_after", "proved", "require");
         TableName name = NameValidator.clientTable(body.requiredText("name"));
         String policyText = body.text("policy");
         TablePolicy policy = policyText == null ? TablePolicy.WRITE_ONCE : TablePolicy.parse(policyText);
@@ -108,21 +126,39 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
                         new Operation.CreateTable(name, policy, erasable),
                         period(body, "keep"),
                         period(body, "erase_after"),
-                        body.flag("proved", false)),
+                        body.flag("proved", false),
+                        body.text("require")),
                 "");
         answer(ctx.status(commit.existing() ? 200 : 201), name, policy, erasable, commit);
     }
 
     private static void alter(Context ctx) throws IOException {
         GuardedStore store = LedgerResolver.store(ctx);
-        JsonBody body = HttpArguments.body(ctx, "erasable", "keep", "erase_after", "proved");
+        JsonBody body = HttpArguments.body(ctx, "erasable", "keep", "erase_after", "proved", "require");
         TableName name = NameValidator.clientTable(ctx.pathParam("name"));
         Boolean erasable = body.has("erasable") ? body.flag("erasable", false) : null;
         Boolean proved = body.has("proved") ? body.flag("proved", false) : null;
         Commit commit = store.define(
-                TableDefinitions.alter(name, erasable, period(body, "keep"), period(body, "erase_after"), proved), "");
+                TableDefinitions.alter(
+                        name,
+                        erasable,
+                        period(body, "keep"),
+                        period(body, "erase_after"),
+                        proved,
+                        body.text("require")),
+                "");
         TableInfo info = store.table(name);
         answer(ctx, name, info.policy(), erasable == null ? info.erasable() : erasable, commit);
+    }
+
+    private static void setImplicit(Context ctx) throws IOException {
+        JsonBody body = HttpArguments.body(ctx, "allowed");
+        if (!body.has("allowed")) {
+            throw new IllegalArgumentException("allowed is missing: give true or false");
+        }
+        Commit commit =
+                LedgerResolver.store(ctx).define(new Operation.SetImplicitTables(body.flag("allowed", true)), "");
+        HttpReplies.success(ctx, json -> EntryJson.commit(json, commit));
     }
 
     private static void due(Context ctx) throws IOException {
@@ -146,8 +182,10 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
             throws IOException {
         RetentionRule rule = LedgerResolver.store(ctx).retention(name);
         boolean proved = LedgerResolver.store(ctx).isProved(name);
+        String condition = LedgerResolver.store(ctx).rule(name);
         HttpReplies.success(ctx, json -> {
             table(json, name, policy, erasable, rule, proved);
+            condition(json, condition);
             EntryJson.commit(json, commit);
         });
     }

@@ -129,6 +129,7 @@ public final class TableRoutes {
     }
 
     private static void create(GuardedStore store, TableName table) throws IOException {
+        store.checkImplicit(table);
         try {
             Commit unused = store.define(new Operation.CreateTable(table, TablePolicy.VERSIONED, false), "");
         } catch (ForbiddenException e) {

@@ -1,0 +1,54 @@
+package io.blockdb.cli.tables;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.tables.TableAlterCommand.Switch;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
+import io.blockdb.db.TableInfo;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code table implicit}: sets whether a write can make a table. */
+@Command(
+        name = "implicit",
+        description = "Allow or refuse writes to tables that were not created.",
+        footer = {
+            "",
+            "They are allowed at first. The table 'default' always takes writes.",
+            "",
+            "Examples:",
+            "  blockdb-cli table implicit off"
+        })
+final class TableImplicitCommand extends BaseCommand {
+    @Parameters(index = "0", paramLabel = "on|off", description = "off refuses them.")
+    private Switch state;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        return database().writing(db -> {
+            Commit commit = db.define(new Operation.SetImplicitTables(state == Switch.ON));
+            String sentence = "Implicit tables are " + (commit.existing() ? "already " : "now ") + state;
+            TableChangePrinter.print(out(), format, sentence, "implicit", state.toString(), commit);
+            for (TableInfo table : db.tables()) {
+                if (state == Switch.OFF && !table.declared() && !table.name().equals(TableName.DEFAULT)) {
+                    session()
+                            .messages()
+                            .note("table '" + table.name()
+                                    + "' takes no more writes until you run 'table create' for it");
+                }
+            }
+            return ExitCode.DONE;
+        });
+    }
+}

@@ -11,9 +11,12 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
+import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,6 +25,24 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class MemberTest {
     private static final TableName NOTES = TableName.of("notes");
+
+    @Test
+    void aMemberOpensAfterAPowerFailureThatFollowsTheCheckpointOfAnother() throws IOException {
+        try (TwoMembers members = new TwoMembers()) {
+            members.second.addNodeKey();
+            Batch batch = new Ask().put("default", "k", "v").batch();
+            Proposal unsynced = new Proposal(EngineFixture.position(2), EngineFixture.BEGIN + 2, null, List.of(batch));
+            for (BlockDb member : List.of(members.first, members.second)) {
+                member.engine().apply(unsynced);
+                member.engine().publish(unsynced.position());
+            }
+            members.second.acceptCheckpoint(members.first.checkpoint());
+            MemoryFileSystem left = members.diskOfSecond.crashClone(UnsyncedPolicy.DROP_ALL, new Random(0));
+            try (BlockDb again = BlockDb.openMember(EngineFixture.ROOT, EngineFixture.options(left))) {
+                assertArrayEquals(Ask.bytes("v"), again.get(Ask.bytes("k")));
+            }
+        }
+    }
 
     @Test
     void everyKindOfWriteReachesBothMembers() throws IOException {

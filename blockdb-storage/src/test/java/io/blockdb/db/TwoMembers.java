@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 final class TwoMembers implements AutoCloseable {
     final BlockDb first;
     final BlockDb second;
+    final MemoryFileSystem diskOfSecond = new MemoryFileSystem();
 
     /** Roots that a member has asked to sign. */
     final List<Hash> agreed = new ArrayList<>();
@@ -35,7 +36,7 @@ final class TwoMembers implements AutoCloseable {
         first = BlockDb.openMember(EngineFixture.ROOT, options.withNodeName("one"), new Both("two"));
         second = BlockDb.openMember(
                 EngineFixture.ROOT,
-                EngineFixture.options(new MemoryFileSystem())
+                EngineFixture.options(diskOfSecond)
                         .withCheckpointIntervalMillis(0)
                         .withNodeName("two"),
                 new Both("one"));

@@ -261,6 +261,10 @@ final class Checkpointer {
                 throw new CannotSignException("the checkpoint of another node cannot be used: " + problem);
             }
             requireExtends(signed);
+            // After a power failure, the anchor counts as evidence that these blocks were on the disk.
+            if (ledger.syncedBlocks() < signed.treeSize()) {
+                open.sync();
+            }
             if (needsAnchorOfOthers()) {
                 memory.remember(signed);
             }

@@ -63,6 +63,7 @@
     <blockdb.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</blockdb.skipped>
 
     <archunit.version>1.5.0</archunit.version>
+    <asm.version>9.10.1</asm.version>
     <awssdk.version>2.59.7</awssdk.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <checker-qual.version>3.55.1</checker-qual.version>
@@ -373,6 +374,11 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.ow2.asm</groupId>
+        <artifactId>asm</artifactId>
+        <version>${asm.version}</version>
       </dependency>
       <!-- Both bring a module for logins at cloud services, in different versions. Jedis needs its classes. -->
       <dependency>

@@ -1,0 +1,108 @@
+package io.blockdb.raft.rules;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.testing.Sample;
+import io.blockdb.testing.Seed;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Random;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** No fault makes a member violate a {@link Rule}. CONTRIBUTING.md lists the properties that choose the cases. */
+@ExtendWith(HookingClassLoader.WithHooks.class)
+final class RaftRulesTest {
+    /** A case whose event does not happen is tried again. */
+    private static final int ATTEMPTS = 2;
+
+    private static final int ATTEMPTS_OF_NAMED = 10;
+
+    /** Cases by seed: a scenario without a fault, then with one, and then with a second one that follows it. */
+    @Test
+    void aSampleOfFaultsAndPairs(@TempDir Path directory) {
+        Random random = Seed.random();
+        List<Scenario> scenarios = new ArrayList<>(scenarios());
+        Collections.shuffle(scenarios, random);
+        int depth = Sample.size(1, 2);
+        List<Runnable> chains = new ArrayList<>();
+        try (Search search = new Search(directory)) {
+            for (int i = 0; i < Sample.size("blockdb.rules.sample", 3, 8); i++) {
+                Case plain = new Case(scenarios.get(i % scenarios.size()), List.of());
+                Random own = new Random(random.nextLong());
+                chains.add(() -> addFaults(search, plain, depth, own));
+            }
+            search.forEach(chains, Runnable::run);
+        }
+    }
+
+    private static void addFaults(Search search, Case known, int more, Random random) {
+        List<Case> next = chosen(search.run(known, 1).next());
+        if (more > 0 && !next.isEmpty()) {
+            addFaults(search, next.get(random.nextInt(next.size())), more - 1, random);
+        }
+    }
+
+    @Test
+    @Tag("soak")
+    void everySingleFault(@TempDir Path directory) {
+        String[] part = System.getProperty("blockdb.rules.part", "1/1").split("/");
+        try (Search search = new Search(directory)) {
+            List<Case> all = Collections.synchronizedList(new ArrayList<>());
+            search.forEach(
+                    scenarios(),
+                    scenario -> all.addAll(
+                            chosen(search.run(new Case(scenario, List.of()), 1).next())));
+            List<Case> cases = all.stream()
+                    .filter(each ->
+                            Math.floorMod(new Random(each.toString().hashCode()).nextLong(), Integer.parseInt(part[1]))
+                                    == Integer.parseInt(part[0]) - 1)
+                    .sorted(Comparator.comparing(Case::scenario))
+                    .toList();
+            System.out.println("this part has " + cases.size() + " of " + all.size() + " cases");
+            search.forEach(cases, each -> search.run(each, ATTEMPTS));
+        }
+    }
+
+    /** The cases of {@code blockdb.rules.case}, with commas between them. */
+    @Test
+    void namedCases(@TempDir Path directory) {
+        String named = System.getProperty("blockdb.rules.case", "");
+        runAll(directory, named.isEmpty() ? List.of() : List.of(named.split(",")));
+    }
+
+    private static void runAll(Path directory, List<String> cases) {
+        try (Search search = new Search(directory)) {
+            search.forEach(
+                    cases,
+                    each -> assertTrue(
+                            search.run(Case.parse(each), ATTEMPTS_OF_NAMED).struck(),
+                            "an event of " + each + " does not happen"));
+        }
+    }
+
+    private static List<Scenario> scenarios() {
+        Pattern wanted = Pattern.compile(System.getProperty("blockdb.rules.scenario", ".*"));
+        return Arrays.stream(Scenario.values())
+                .filter(scenario -> wanted.matcher(scenario.toString()).matches())
+                .toList();
+    }
+
+    /** Those whose last fault is wanted, in an order that does not depend on the threads. */
+    private static List<Case> chosen(List<Case> cases) {
+        Pattern wanted = Pattern.compile(System.getProperty("blockdb.rules.fault", ""));
+        return cases.stream()
+                .filter(each -> wanted.matcher(
+                                each.faults().get(each.faults().size() - 1).toString())
+                        .find())
+                .sorted(Comparator.comparing(Case::toString))
+                .toList();
+    }
+}

@@ -1,0 +1,179 @@
+package io.blockdb.raft.rules;
+
+import io.blockdb.raft.MemberControls;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+
+/** A short story in which faults strike. With members down from the start, each answer of the others counts. */
+enum Scenario {
+    WRITE(3, 1, 0, Scenario::write),
+    WRITE_ONE_DOWN(3, 1, 1, Scenario::write),
+    FALLBACK(3, 1, 0, Scenario::fallBack),
+    FALLBACK_ONE_DOWN(3, 1, 1, Scenario::fallBack),
+    ELECTION(3, 1, 0, Scenario::election),
+    HANDOVER(3, 1, 0, Scenario::handOver),
+    HANDOVER_ONE_DOWN(3, 1, 1, Scenario::handOver),
+    RIVAL(3, 1, 0, Scenario::rival),
+    RETURN(3, 1, 0, run -> formerLeaderReturns(run, false)),
+    RETURN_ONE_DOWN(3, 1, 0, run -> formerLeaderReturns(run, true)),
+    TRANSFER(3, 1, 0, Scenario::transfer),
+    ADD(3, 1, 0, Scenario::add),
+    ADD_ONE_DOWN(3, 1, 1, Scenario::add),
+    FIVE_WRITE_TWO_DOWN(5, 1, 2, Scenario::write),
+    FIVE_ELECTION(5, 1, 0, Scenario::election),
+    FIVE_ELECTION_ONE_DOWN(5, 1, 1, Scenario::election),
+    SHARDS(3, 2, 0, Scenario::shards),
+    SHARDS_ONE_DOWN(3, 2, 1, Scenario::shards);
+
+    /** More than the direct appender sends. */
+    private static final int LARGE_BYTES = 520 << 10;
+
+    /** So many that the former leader's log is longer than the next one's. */
+    private static final int UNCOMMITTED = 12;
+
+    @SuppressWarnings("ImmutableEnumChecker") // A record of two numbers.
+    final Cluster.Shape shape;
+
+    private final int down;
+
+    @SuppressWarnings("ImmutableEnumChecker") // Static methods.
+    private final Steps steps;
+
+    @FunctionalInterface
+    private interface Steps {
+        void play(Run run) throws IOException;
+    }
+
+    Scenario(int members, int shards, int down, Steps steps) {
+        this.shape = new Cluster.Shape(members, shards);
+        this.down = down;
+        this.steps = steps;
+    }
+
+    /** What happens before the events count. */
+    void prepare(Run run) {
+        for (int i = 1; i <= down; i++) {
+            run.follower(shape.members() - i).crash(false);
+        }
+    }
+
+    void play(Run run) throws IOException {
+        steps.play(run);
+    }
+
+    private static void write(Run run) {
+        run.step(run.write(run.leader()));
+        run.step(run.write(run.follower(1)));
+        run.step(run.read(run.follower(1), 0));
+        run.step(run.read(run.leader(), 0));
+    }
+
+    /** The appender of Ratis takes over for a large entry, and after the direct appender's call has broken off. */
+    private static void fallBack(Run run) {
+        run.step(run.write(run.leader(), 0, LARGE_BYTES));
+        run.step(run.write(run.leader()));
+        run.follower(1).breakAppendCall();
+        run.step(run.write(run.leader()));
+        run.step(run.read(run.follower(1), 0));
+    }
+
+    private static void election(Run run) {
+        run.leader().crash(false);
+        run.step(run.write(run.follower(1)));
+        run.step(run.read(run.follower(2), 0));
+    }
+
+    private static void handOver(Run run) {
+        Node successor = run.follower(1);
+        run.step(run.send("a handover", run.leader(), member -> MemberControls.handOver(member, successor.name)));
+        run.step(run.write(run.leader()));
+        run.step(run.read(successor, 0));
+    }
+
+    /** A follower that has lost the leader stands for election, while the other one takes an entry. */
+    private static void rival(Run run) {
+        Node rival = run.follower(2);
+        run.faults.cut(run.leader(), rival, null);
+        // The direct appender would take the thread that also reads the request for the vote.
+        CompletableFuture<?> write = run.write(run.leader(), 0, LARGE_BYTES);
+        run.step(() -> run.faults.hasSeen("accepted", run.follower(1)));
+        run.step(run.send("a campaign", rival, MemberControls::campaign));
+        run.step(write);
+        run.step(run.write(run.follower(1)));
+    }
+
+    /** The leader is cut off with entries that nobody else has. It returns after the others have gone on. */
+    private static void formerLeaderReturns(Run run, boolean oneDown) {
+        Node former = run.leader();
+        Runnable repair = run.faults.cut(former, null, null);
+        CompletableFuture<?> unused = run.write(former);
+        for (int i = 0; i < UNCOMMITTED; i++) {
+            // Each attempt begins with an empty entry.
+            unused = run.send("a change", former, member -> member.remove("nobody"));
+        }
+        run.step(() -> run.faults.hasSeen("log-sync", former));
+        run.step(run.send("a campaign", run.follower(1), MemberControls::campaign));
+        Node leader = run.awaitLeaderAmong(run.follower(1), run.follower(2));
+        run.step(run.write(leader));
+        CompletableFuture<?> read = run.read(former, 0);
+        if (oneDown) {
+            run.follower(leader == run.follower(1) ? 2 : 1).crash(false);
+            // The former leader would propose its entries again, and its log would no longer be the longer one.
+            run.faults.cut(leader, former, "propose");
+        }
+        int synced = run.faults.count("log-sync", former);
+        repair.run();
+        CompletableFuture<?> write = run.write(leader);
+        // Answers on one call keep their order. On a new call, one can overtake a slow truncation.
+        run.step(() -> run.faults.hasSeen("log-truncate", former));
+        run.step(() -> {
+            former.breakAppendCall();
+            return run.faults.count("log-sync", former) > synced;
+        });
+        run.step(write);
+        run.step(read);
+    }
+
+    /** A follower misses the entry of its own client's write. The leader changes, and the entry leaves the logs. */
+    private static void transfer(Run run) {
+        Node behind = run.follower(1);
+        Node successor = run.follower(2);
+        Runnable repair = run.faults.cut(behind, null, "append");
+        CompletableFuture<?> write = run.write(behind);
+        run.step(() -> run.faults.hasSeen("append-answer", successor));
+        run.step(run.write(run.leader()));
+        run.step(run.send("a handover", run.leader(), member -> MemberControls.handOver(member, successor.name)));
+        run.step(run.write(successor));
+        for (Node node : List.of(successor, run.leader())) {
+            run.step(run.send("a purge", node, MemberControls::compactLog));
+        }
+        repair.run();
+        run.step(write);
+        run.step(run.read(behind, 0));
+    }
+
+    private static void add(Run run) throws IOException {
+        Node added = run.cluster.addNode();
+        added.start();
+        run.step(added.work());
+        run.step(() -> Run.serves(added, 0));
+        run.step(run.write(added));
+    }
+
+    private static void shards(Run run) {
+        run.step(CompletableFuture.allOf(run.write(run.leader(), 1, 1), run.write(run.follower(1), 0, 1)));
+        run.step(CompletableFuture.allOf(run.write(run.leader(), 0, 1), run.write(run.follower(1), 1, 1)));
+        run.step(run.read(run.follower(1), 1));
+    }
+
+    static Scenario parse(String text) {
+        return valueOf(text.toUpperCase(Locale.ROOT).replace('-', '_'));
+    }
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

@@ -25,6 +25,15 @@ final class RaftRulesTest {
 
     private static final int ATTEMPTS_OF_NAMED = 10;
 
+    /** Each of these has shown a fault of BlockDB or Ratis. */
+    private static final List<String> KNOWN = List.of(
+            // A former leader confirms entries while it still cuts its own.
+            "return-one-down+hold:log-truncate@leader#1",
+            // A member confirms what it has found unsynced at its start.
+            "write+kill:log-sync@leader#1",
+            // A follower votes between its check of the term and its append.
+            "rival+hold:accepted@f1#1");
+
     /** Cases by seed: a scenario without a fault, then with one, and then with a second one that follows it. */
     @Test
     void aSampleOfFaultsAndPairs(@TempDir Path directory) {
@@ -71,14 +80,12 @@ final class RaftRulesTest {
         }
     }
 
-    /** The cases of {@code blockdb.rules.case}, with commas between them. */
+    /** The {@link #KNOWN} cases, or those of {@code blockdb.rules.case}, with commas between them. */
     @Test
+    @Tag("full")
     void namedCases(@TempDir Path directory) {
-        String named = System.getProperty("blockdb.rules.case", "");
-        runAll(directory, named.isEmpty() ? List.of() : List.of(named.split(",")));
-    }
-
-    private static void runAll(Path directory, List<String> cases) {
+        String named = System.getProperty("blockdb.rules.case");
+        List<String> cases = named == null ? KNOWN : List.of(named.split(","));
         try (Search search = new Search(directory)) {
             search.forEach(
                     cases,

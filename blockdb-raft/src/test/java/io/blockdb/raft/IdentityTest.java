@@ -10,11 +10,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.RaftPort;
+import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -135,5 +143,27 @@ class IdentityTest {
 
         Members.await("d is refused", () -> stranger.waitingFor().contains("ledger"));
         assertEquals(List.of("a", "b", "c"), names());
+    }
+
+    /** Ratis itself would answer, and the candidate would count the vote as that of the member it meant. */
+    @Test
+    void aMemberRefusesARequestForAnotherMembersVote() {
+        RaftServer.Division candidate = members.division("a");
+        RequestVoteRequestProto.Builder request =
+                RequestVoteRequestProto.newBuilder().setPreVote(true);
+        request.getServerRequestBuilder()
+                .setRequestorId(candidate.getId().toByteString())
+                .setReplyId(members.division("c").getId().toByteString())
+                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(
+                        candidate.getMemberId().getGroupId()));
+
+        try (MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
+            StatusRuntimeException refusal = assertThrows(
+                    StatusRuntimeException.class,
+                    () -> RaftServerProtocolServiceGrpc.newBlockingStub(channels.to(members.address("b")))
+                            .requestVote(request.build()));
+
+            assertEquals(RaftPort.STRANGER.getCode(), refusal.getStatus().getCode());
+        }
     }
 }

@@ -30,6 +30,7 @@ class AppendQueueTest {
     private RaftServer.Division follower;
 
     @BeforeEach
+    @Timeout(60)
     void start(@TempDir Path root) throws IOException {
         group = new PatchedGroup(root, "a", "b", "c");
         follower = group.start("a");

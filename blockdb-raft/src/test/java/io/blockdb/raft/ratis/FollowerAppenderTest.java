@@ -26,6 +26,7 @@ class FollowerAppenderTest {
     private FollowerAppender appender;
 
     @BeforeEach
+    @Timeout(60)
     void start(@TempDir Path root) throws IOException {
         group = new PatchedGroup(root, "a", "b");
         leader = group.start("a");

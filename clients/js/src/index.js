@@ -10,6 +10,7 @@ export {
   UnprovedError,
   UnreachableError,
 } from "./errors.js";
+export { FileDigest } from "./file-digest.js";
 export { search } from "./find/search.js";
 export { quote } from "./reads.js";
 export { Verdict } from "./verdict.js";

@@ -1,6 +1,9 @@
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
 import { mkdir, open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { FileDigest } from "./file-digest.js";
 
 /** @import { CheckpointStore } from "./types.js" */
 
@@ -113,4 +116,27 @@ export class FileCheckpointStore {
   #file(ledgerId) {
     return join(this.#directory, `${ledgerId}.checkpoint`);
   }
+}
+
+/**
+ * Reads a file in little memory, or the rest of a stream.
+ *
+ * @param {string | AsyncIterable<Uint8Array>} file a path, or a stream of bytes
+ * @param {string} [name] a stream needs one
+ * @returns {Promise<FileDigest>}
+ */
+export async function digestOf(file, name = typeof file === "string" ? basename(file) : undefined) {
+  if (name === undefined) {
+    throw new TypeError("a stream has no name: pass one");
+  }
+  const hash = createHash("sha256");
+  let size = 0;
+  for await (const chunk of typeof file === "string" ? createReadStream(file) : file) {
+    if (!(chunk instanceof Uint8Array)) {
+      throw new TypeError(`expected a stream of bytes, found a ${typeof chunk}: set no encoding`);
+    }
+    hash.update(chunk);
+    size += chunk.length;
+  }
+  return new FileDigest(hash.digest("hex"), size, name);
 }

@@ -12,3 +12,4 @@ import "./shards.js";
 import "./proved.js";
 import "./verified.js";
 import "./diff.js";
+import "./file-digest.js";

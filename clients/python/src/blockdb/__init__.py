@@ -2,6 +2,7 @@
 
 from ._client import Client
 from ._diff import ChangeEvent, ChangeKind, DiffSum, DiffTotals, FieldChange, RecordChange
+from ._file_digest import FileDigest
 from ._model import At, Commit, Data, Delete, Entry, Erasure, Gap, Group, Place, Put, Table, Verdict, quote
 from ._proofs import Keys, verify_receipt
 from ._transaction import Transaction
@@ -48,6 +49,7 @@ __all__ = [
     "Erasure",
     "Error",
     "FieldChange",
+    "FileDigest",
     "ForbiddenError",
     "Gap",
     "Group",

@@ -106,7 +106,7 @@ final class HelpTest {
         assertEquals(
                 cli.run("table", "create", "--help").done(),
                 cli.run("help", "table", "create").done());
-        assertTrue(help.startsWith("Usage: blockdb-cli put [OPTIONS] KEY [VALUE]\n"), help);
+        assertTrue(help.startsWith("Usage: blockdb-cli put [OPTIONS] [KEY] [VALUE]\n"), help);
     }
 
     @Test

@@ -13,11 +13,13 @@ import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.proofs.DigestOption;
 import io.blockdb.cli.proofs.ProvedOptions;
 import io.blockdb.cli.proofs.ProvedRead;
 import io.blockdb.cli.proofs.ReceiptFile;
 import io.blockdb.cli.proofs.SigningSource;
 import io.blockdb.cli.proofs.StateRows;
+import io.blockdb.client.FileDigest;
 import io.blockdb.client.ProvedReceipt;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Revision;
@@ -60,6 +62,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli get greeting --receipt FILE   with a receipt that proves it to others",
             "  blockdb-cli get greeting --verified       only if it is in the signed history",
             "  blockdb-cli get greeting --proved         also proves that it is the newest, or absent",
+            "  blockdb-cli get --digest-of film.mp4      exit code 1 unless the ledger records this file",
             "",
             "--verified remembers the newest signed checkpoint of each ledger, in ~/.local/state/blockdb. If a",
             "ledger does not continue the remembered one, the command fails with exit code 3. It cannot prove",
@@ -79,7 +82,7 @@ public final class GetCommand extends BaseCommand {
     private static final List<OutputFormat> FORMATS = List.of(OutputFormat.TABLE, OutputFormat.RAW, OutputFormat.JSON);
 
     @Mixin
-    private KeyArgument key;
+    private KeyOrDigest key;
 
     @Option(
             names = "--base64",
@@ -125,9 +128,10 @@ public final class GetCommand extends BaseCommand {
         }
         ReceiptFile.check(receiptFile);
         TableName name = table.toRead();
+        FileDigest digest = key.digest(base64);
         byte[] exact = key.bytes();
         if (proved.asked()) {
-            return checked(name, exact, format);
+            return checked(name, exact, digest, format);
         }
         Optional<Entry> found = database()
                 .reading(db ->
@@ -140,6 +144,9 @@ public final class GetCommand extends BaseCommand {
         if (bytes == null) {
             throw new ErasedException(revision.erasureSequence());
         }
+        if (differs(digest, bytes)) {
+            return ExitCode.NO;
+        }
         if (receiptFile != null) {
             Receipt receipt = new SigningSource(database(), messages())
                     .receipt(db -> new EntryKey(revision.sequence(), revision.table(), revision.key()));
@@ -151,7 +158,21 @@ public final class GetCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private int checked(TableName name, byte[] exact, OutputFormat format) throws IOException {
+    /** Compares a file, if one was given, and says the result. */
+    private boolean differs(@Nullable FileDigest digest, byte[] value) {
+        if (digest == null) {
+            return false;
+        }
+        if (digest.matches(value)) {
+            messages().note(DigestOption.sentence(digest, true));
+            return false;
+        }
+        messages().error(DigestOption.sentence(digest, false));
+        return true;
+    }
+
+    private int checked(TableName name, byte[] exact, @Nullable FileDigest digest, OutputFormat format)
+            throws IOException {
         if (proved.isProved() && receiptFile != null) {
             throw new UsageException("--proved proves more than --receipt: leave that out, and use --proof");
         }
@@ -164,6 +185,9 @@ public final class GetCommand extends BaseCommand {
             read.run(found::add);
         }
         byte[] value = found.isEmpty() ? null : found.get(0).value();
+        if (value != null && differs(digest, value)) {
+            return ExitCode.NO;
+        }
         ProvedReceipt receipt = read.receipt();
         if (value != null && receipt != null) {
             if (receiptFile != null) {

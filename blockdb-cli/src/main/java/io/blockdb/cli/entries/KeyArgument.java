@@ -1,40 +1,14 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.text.Encoding;
-import io.blockdb.text.WriteLimits;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The KEY of a command and how it is written. */
-final class KeyArgument {
+/** A KEY that must be given. */
+final class KeyArgument extends EncodedKey {
     @Parameters(index = "0", paramLabel = "KEY", description = "The key: text, 1 to 64,000 bytes of UTF-8.")
     private String written;
 
-    @Option(
-            names = "--key-encoding",
-            paramLabel = "ENCODING",
-            description = "How KEY is written: text (default), base64 or hex.")
-    private @Nullable Encoding encoding;
-
-    /** The key as it was written, for messages. */
+    @Override
     String written() {
         return written;
-    }
-
-    /** Whether {@code --key-encoding} is given. */
-    boolean exact() {
-        return encoding != null;
-    }
-
-    /** The key's bytes, decoded as {@code --key-encoding} says, or as text without it. */
-    byte[] bytes() {
-        return WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", written));
-    }
-
-    /** The decoded bytes if KEY is canonical base64 of an allowed key, else null. */
-    byte @Nullable [] canonicalBase64() {
-        byte[] bytes = Encoding.canonicalBase64(written);
-        return bytes == null || bytes.length == 0 || bytes.length > WriteLimits.KEY_BYTES ? null : bytes;
     }
 }

@@ -9,15 +9,20 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.proofs.ReceiptFile;
 import io.blockdb.cli.proofs.VerifiedWrite;
+import io.blockdb.client.FileDigest;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Receipt;
 import io.blockdb.rows.OperationLine;
+import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.EntryKey;
+import io.blockdb.text.Text;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -50,7 +55,8 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli put 00ff 68656c6c6f --key-encoding hex --value-encoding hex",
             "  blockdb-cli put session/7 open --table sessions --ttl 30m",
             "  blockdb-cli put limit 200 --table accounts --if-sequence 17",
-            "  blockdb-cli put contract --file contract.pdf --receipt contract.receipt"
+            "  blockdb-cli put contract --file contract.pdf --receipt contract.receipt",
+            "  blockdb-cli put --digest-of film.mp4      records only its SHA-256, size and name"
         })
 public final class PutCommand extends BaseCommand {
     public static final String DONE = "Successfully stored key-value pair";
@@ -59,7 +65,7 @@ public final class PutCommand extends BaseCommand {
             "For values that change, make a table that keeps every version: 'table create NAME --policy versioned'";
 
     @Mixin
-    private KeyArgument key;
+    private KeyOrDigest key;
 
     @Parameters(
             index = "1",
@@ -119,8 +125,14 @@ public final class PutCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         TableName name = table.toWrite();
+        FileDigest digest = key.digest(base64);
+        if (digest != null && (written != null || value.given())) {
+            throw new UsageException("--digest-of makes the value: it takes no VALUE, --file or --value-encoding");
+        }
         byte[] keyBytes = key();
-        byte[] valueBytes = value.bytes(session(), written, base64);
+        byte[] valueBytes = digest == null
+                ? value.bytes(session(), written, base64)
+                : digest.json().getBytes(StandardCharsets.UTF_8);
         long seconds = timeToLive == null ? 0 : TimeToLive.parse(timeToLive);
         if (ifSequence != null && ifAbsent) {
             throw new UsageException("--if-sequence and --if-absent exclude each other");
@@ -133,20 +145,30 @@ public final class PutCommand extends BaseCommand {
         try {
             stored = database().writing(db -> {
                 long expiresAt = seconds == 0 ? 0 : db.expiryAfter(Duration.ofSeconds(seconds));
-                WriteBatch batch = new WriteBatch().put(name, keyBytes, valueBytes, expiresAt);
-                if (ifSequence != null) {
-                    batch.expect(name, keyBytes, ifSequence);
-                } else if (ifAbsent) {
-                    batch.expectAbsent(name, keyBytes);
+                try {
+                    return store(db, batch(name, keyBytes, valueBytes, expiresAt), name, keyBytes);
+                } catch (DuplicateKeyException e) {
+                    // The file may have had another name. The same value again gives the first commit.
+                    Entry first = digest == null ? null : db.now().get(name, keyBytes, EntryDetail.VALUE);
+                    byte[] recorded = first == null ? null : first.revision().value();
+                    if (digest == null || recorded == null || !digest.matches(recorded)) {
+                        throw e;
+                    }
+                    return store(db, batch(name, keyBytes, recorded, expiresAt), name, keyBytes);
                 }
-                return store(db, batch, name, keyBytes);
             });
         } catch (DuplicateKeyException e) {
             messages().error(OperationLine.alreadyExists(key.written()));
             messages().line(UPDATES);
             return ExitCode.NO;
         }
-        CommitPrinter.print(out(), format, DONE, name, keyBytes, stored.commit());
+        String sentence = digest == null
+                ? DONE
+                : (stored.commit().existing()
+                                ? "Entry " + stored.commit().sequence() + " has already recorded"
+                                : "Recorded")
+                        + " the digest of " + Text.printable(digest.name()) + " under the key " + Text.shown(keyBytes);
+        CommitPrinter.print(out(), format, sentence, name, keyBytes, stored.commit());
         if (stored.unproved() != null) {
             throw new IOException(
                     "the pair is stored, but there is no receipt: " + ErrorReport.text(stored.unproved()),
@@ -156,6 +178,16 @@ public final class PutCommand extends BaseCommand {
             ReceiptFile.write(receiptFile, stored.receipt());
         }
         return ExitCode.DONE;
+    }
+
+    private WriteBatch batch(TableName name, byte[] keyBytes, byte[] valueBytes, long expiresAt) {
+        WriteBatch batch = new WriteBatch().put(name, keyBytes, valueBytes, expiresAt);
+        if (ifSequence != null) {
+            batch.expect(name, keyBytes, ifSequence);
+        } else if (ifAbsent) {
+            batch.expectAbsent(name, keyBytes);
+        }
+        return batch;
     }
 
     private PutResult store(Database db, WriteBatch batch, TableName name, byte[] keyBytes) throws IOException {

@@ -30,6 +30,10 @@ final class ValueArgument {
                     + " files are read byte for byte.")
     private @Nullable Encoding encoding;
 
+    boolean given() {
+        return file != null || encoding != null;
+    }
+
     /**
      * The value's bytes.
      *

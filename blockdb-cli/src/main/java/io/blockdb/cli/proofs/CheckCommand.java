@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
             "Needs no database and no network. It recognises the file, and says what the file proves and what it",
             "does not. An option that does not apply to the file is refused.",
             "",
-            "  receipt            --value, --checkpoint, --consistency, --witnesses, --stamp-ca",
+            "  receipt            --value, --digest-of, --checkpoint, --consistency, --witnesses, --stamp-ca",
             "  bundle             --witnesses, --stamp-ca",
             "  evidence file      --checkpoint, --consistency, --witnesses, --stamp-ca",
             "  checkpoint         --witnesses, --stamp-ca",
@@ -77,6 +77,9 @@ public final class CheckCommand extends BaseCommand {
     @Option(names = "--value", paramLabel = "FILE", description = CheckReceiptCommand.VALUE_HELP)
     private @Nullable String value;
 
+    @Mixin
+    private DigestOption document;
+
     @Option(
             names = "--checkpoint",
             paramLabel = "FILE",
@@ -102,7 +105,7 @@ public final class CheckCommand extends BaseCommand {
             refuseOtherOptions(kind, input.name());
             return switch (kind) {
                 case RECEIPT, BUNDLE ->
-                    delegate(new CheckReceiptCommand(file, keys, demanded, value, kept()))
+                    delegate(new CheckReceiptCommand(file, keys, demanded, value, document.read(), kept()))
                             .check(input);
                 case EVIDENCE ->
                     delegate(new CheckEvidenceCommand(file, keys, demanded, kept()))

@@ -7,6 +7,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
+import io.blockdb.client.FileDigest;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Checkpoint;
@@ -102,6 +103,9 @@ public final class CheckReceiptCommand extends BaseCommand {
     /** From {@code check}, which never passes without the comparison. This command's own option may end with a note. */
     private @Nullable KeptCheckpoint kept;
 
+    /** From {@code check}: the file that the entry must record. */
+    private @Nullable FileDigest digest;
+
     public CheckReceiptCommand() {}
 
     CheckReceiptCommand(
@@ -109,11 +113,13 @@ public final class CheckReceiptCommand extends BaseCommand {
             TrustedKeys keys,
             EndorsementPolicyOptions demanded,
             @Nullable String valueFile,
+            @Nullable FileDigest digest,
             @Nullable KeptCheckpoint kept) {
         this.file = file;
         this.keys = keys;
         this.demanded = demanded;
         this.valueFile = valueFile;
+        this.digest = digest;
         this.kept = kept;
     }
 
@@ -147,6 +153,7 @@ public final class CheckReceiptCommand extends BaseCommand {
                 refuseTwoHistories(remembered, signed, trusted);
             }
             ProvedEntry proved = ReceiptVerifier.verify(withValue(receipt, value), trusted);
+            compareFile(proved);
             Endorsement endorsement = demands.verify(proved.checkpoint());
             List<String> history = kept == null ? List.of() : kept.compare(file, List.of(proved.checkpoint()), keyring);
             print(
@@ -163,9 +170,19 @@ public final class CheckReceiptCommand extends BaseCommand {
         }
     }
 
+    private void compareFile(ProvedEntry proved) throws IOException, ProofException {
+        if (digest != null && !proved.deletion() && proved.value() == null) {
+            throw new IOException(
+                    "--digest-of cannot be compared: the receipt does not contain the value. Get one that does");
+        }
+        if (digest != null && (proved.deletion() || !digest.matches(proved.value()))) {
+            throw new ProofException(ProofException.Step.VALUE, DigestOption.sentence(digest, false));
+        }
+    }
+
     private int checkBundle(Bundle bundle, Keyring keyring, Demands demands, OutputFormat format)
             throws IOException, MalformedException, ProofException {
-        if (valueFile != null || checkpointFile != null || kept != null) {
+        if (valueFile != null || digest != null || checkpointFile != null || kept != null) {
             throw new UsageException("--value and --checkpoint are for the receipt of one entry, and " + file
                     + " is the bundle of a transaction");
         }
@@ -294,6 +311,9 @@ public final class CheckReceiptCommand extends BaseCommand {
                 proved.author().isEmpty()
                         ? "not named"
                         : exactly(Author.parse(proved.author()).describe(null)));
+        if (digest != null) {
+            fact("File", DigestOption.sentence(digest, true));
+        }
         fact("Time", TableRows.time(proved.timestamp()) + " by the writer's clock");
         fact("Expires", proved.expiresAt() == 0 ? "never" : TableRows.time(proved.expiresAt()));
         fact("Sequence", proved.sequence() + (proved.joinedToNext() ? ", written together with the next" : ""));

@@ -24,7 +24,7 @@ enum ProofKind {
             "--at-least"),
     BUNDLE("the bundle of a transaction", "\\{\"bundle\":", "--witnesses", "--stamp-ca"),
     CONSISTENCY("a consistency proof", "\\{.*\"(old|new)_size\":", "--checkpoint"),
-    RECEIPT("a receipt", "\\{", "--value", "--checkpoint", "--consistency", "--witnesses", "--stamp-ca"),
+    RECEIPT("a receipt", "\\{", "--value", "--digest-of", "--checkpoint", "--consistency", "--witnesses", "--stamp-ca"),
     CHECKPOINT("a checkpoint", "[!-~]+/[0-9a-f]{32}[0-9]", "--witnesses", "--stamp-ca");
 
     private static final int START_LENGTH = 64 << 10;

@@ -17,6 +17,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.TableRules;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Demands;
@@ -214,6 +215,30 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public Table alterTable(String name, boolean erasable) {
         return writes.table(AdminCalls.defineTable(List.of(new Operation.AlterTable(TableName.of(name), erasable))));
+    }
+
+    /**
+     * Sets what a table requires of later values: see {@link RefusedException#isRuleViolated}.
+     *
+     * @param condition as in {@link Find}, such as {@code amount >= 0}; empty for no rule
+     * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
+     */
+    public Table setRule(String name, String condition) {
+        return writes.table(AdminCalls.defineTable(List.of(new Operation.SetRule(TableName.of(name), condition))));
+    }
+
+    /**
+     * Sets whether tables that were not created take writes. Returns the sequence number of the entry that says so.
+     *
+     * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
+     */
+    public long setImplicitTables(boolean allowed) {
+        return writes.entry(AdminCalls.setImplicitTables(allowed));
+    }
+
+    /** The rules of the tables that the caller may use, and whether tables must be created. */
+    public TableRules rules() {
+        return runner.call(EntryCalls.tables(null, false)).rules();
     }
 
     // ---- Reading

@@ -9,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
 import io.blockdb.db.RetentionRule;
+import io.blockdb.db.TableRules;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
@@ -21,6 +23,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -197,6 +200,24 @@ class RealServerTest {
         client.scan(Scan.of("default").pageSize(5)).forEach(row -> scanned.add(row.key()));
         keys.sort((one, other) -> java.util.Arrays.compareUnsigned(one.bytes(), other.bytes()));
         assertEquals(keys, scanned);
+    }
+
+    @Test
+    void rulesOfTables() {
+        client.createTable(new Table("ruled", Table.Policy.VERSIONED, false));
+        client.setRule("ruled", "n > 0");
+        client.setImplicitTables(false);
+        try {
+            assertEquals(new TableRules(false, Map.of(TableName.of("ruled"), "n > 0")), client.rules());
+            assertTrue(assertThrows(RefusedException.class, () -> client.put(Key.of("ruled", "k"), "{}"))
+                    .isRuleViolated());
+            assertEquals(
+                    404,
+                    assertThrows(RefusedException.class, () -> client.put(Key.of("typo", "k"), "v"))
+                            .status());
+        } finally {
+            client.setImplicitTables(true);
+        }
     }
 
     @Test

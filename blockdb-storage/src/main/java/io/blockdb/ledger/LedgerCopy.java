@@ -192,6 +192,7 @@ public final class LedgerCopy {
             } catch (CorruptionException | NoSuchFileException | UnsupportedFormatException damage) {
                 point = mend(pool, start, end, inSource, all);
             }
+            progress.accept(number == end.place().segment() ? 0 : point.place().offset());
             point = point.movedTo(Segment.beginOf(number + 1));
         }
         for (Map.Entry<LedgerPoint, MissingValueCheck> gaps : withGaps.entrySet()) {

@@ -152,6 +152,16 @@ class BackupCheckTest {
     }
 
     @Test
+    void aBucketThatWasEmptiedGetsNoNewMark() throws IOException {
+        try (BackupScene scene = new BackupScene(1)) {
+            scene.work(1, Duration.ofMinutes(10));
+            scene.bucket.names("").forEach(scene.bucket::lose);
+            scene.backup.maintenance().pack(scene.dataDirectory);
+            assertThrows(BackupRefusedException.class, scene.backup::copy);
+        }
+    }
+
+    @Test
     void packsAndLocksGoOnAfterABlockOfTheFuture() throws IOException {
         try (BackupScene scene = new BackupScene(1)) {
             scene.pass(Duration.ofDays(3650));

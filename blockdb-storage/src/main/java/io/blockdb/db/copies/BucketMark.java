@@ -63,9 +63,9 @@ record BucketMark(BucketObjects objects) {
         }
     }
 
-    /** Writes a lost or damaged mark again. Call it only after an object has shown that the keys are right. */
+    /** Writes a lost or damaged mark again. A bucket that was emptied must not look like a backup again. */
     void repair() throws IOException {
-        if (!says(expected())) {
+        if (!says(expected()) && objects.intactPointBelow(Long.MAX_VALUE) != null) {
             objects.bucket().deleteVersions(objects.bucket().versionsOf(NAME));
             objects.bucket().put(NAME, expected());
         }

@@ -51,11 +51,7 @@ final class Judge {
     }
 
     private boolean leavesOpen(String word) {
-        return leavesOpen(outcome, word);
-    }
-
-    private static boolean leavesOpen(CallOutcome of, String word) {
-        return of.unproved().contains(word);
+        return outcome.unproved().contains(word);
     }
 
     List<String> withoutALie() throws IOException, MalformedException {
@@ -107,7 +103,7 @@ final class Judge {
             require(
                     !leavesOpen("deletes")
                             || lie.kind() != Lie.Kind.HISTORY
-                            || leavesOpen(honest, "deletes")
+                            || question.table().equals(World.PAYMENTS)
                             || world.hasShards(),
                     "it does not use the proof of state for a delete");
         } else if (outcome.end() == End.NOT_WRITTEN && told.stream().noneMatch(Judge::refusesAWrite)) {

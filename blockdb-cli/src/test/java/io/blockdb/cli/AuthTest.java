@@ -74,6 +74,33 @@ final class AuthTest {
     }
 
     @Test
+    void groupsAndNamesakesAreToldApart() {
+        String issuer = "--issuer=https://login.example.org";
+        cli.run("auth", "add-principal", "Finance", "--group", "fin", issuer, "--role", "reader")
+                .done();
+        cli.run("auth", "add-principal", "Ann", "--subject", "17", issuer).done();
+        cli.run("auth", "add-principal", "Ann", "--subject", "18", issuer).done();
+        String listed = cli.run("auth", "list", "-o", "csv").done();
+        assertEquals(
+                List.of(
+                        "Ann,ID,active,,17,,",
+                        "Ann,ID,active,,18,,",
+                        "Finance,ID,active,reader,,groups,fin",
+                        "name,id,state,roles,subject,claim,group"),
+                listed.replaceAll("[0-9a-f]{16}", "ID").lines().sorted().toList());
+
+        assertTrue(cli.run("auth", "remove", "Ann").err().contains("2 principals have the name 'Ann'"));
+        assertTrue(cli.run("auth", "token", "create", "Finance").err().contains("a group has no password, token"));
+        for (String wrong :
+                List.of("--group=g", "--claim=c", "--group=g --subject=s " + issuer, "--group= " + issuer)) {
+            assertEquals(
+                    2, cli.run(("auth add-principal X " + wrong).split(" ", -1)).exit(), wrong);
+        }
+        assertEquals(listed, cli.run("auth", "list", "-o", "csv").done());
+        cli.run("verify").done();
+    }
+
+    @Test
     void errorsAreReportedAndChangeNothing() throws IOException {
         cli.run("auth", "list").failed(3, "Error: No database at " + cli.directory());
         cli.run("auth", "add-principal", "root", "--role", "admin").done();

@@ -1,7 +1,9 @@
 package io.blockdb.client;
 
+import io.blockdb.access.Account;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Principal;
 import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
@@ -74,6 +76,16 @@ public final class Admin {
     /** Adds a principal without rights. The other methods take its {@link Principal#id}. */
     public Principal addPrincipal(String name) {
         return runner.call(AccountCalls.add(name, null));
+    }
+
+    /** As {@link #principals}, with their subjects and groups of single sign-on. */
+    public List<Account> accounts() {
+        return runner.call(AccountCalls.accounts());
+    }
+
+    /** Adds a principal without rights that stands for a group. Its members get what you grant to it. */
+    public Principal addGroup(String name, Group group) {
+        return runner.call(AccountCalls.addGroup(name, group.issuer(), group.claim(), group.value()));
     }
 
     /** Grants a role, and returns the changed principal. */

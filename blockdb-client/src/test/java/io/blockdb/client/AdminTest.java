@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import io.blockdb.access.Account;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.db.BlockDb;
@@ -76,6 +78,13 @@ class AdminTest {
     void stop() throws IOException {
         client.close();
         server.close();
+    }
+
+    @Test
+    void aGroupIsListedWithItsGrants() {
+        Group group = new Group("https://login.example.org", "roles", "CN=Finanzen Zürich");
+        Principal granted = admin.grant(admin.addGroup("Finance", group).id(), Grant.of(Role.READER));
+        assertTrue(admin.accounts().contains(new Account(granted, null, group)));
     }
 
     @Test

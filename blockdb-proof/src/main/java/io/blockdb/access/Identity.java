@@ -17,7 +17,7 @@ public record Identity(String issuer, String subject, String name) {
         Principal.checkName(name);
     }
 
-    private static void check(String what, String text) {
+    static void check(String what, String text) {
         if (text.isEmpty() || text.length() > LENGTH_MAX || !text.chars().allMatch(c -> c >= ' ' && c <= '~')) {
             throw new IllegalArgumentException(
                     "the " + what + " must have 1 to " + LENGTH_MAX + " printable ASCII characters");

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  *
  * @param id 16 hexadecimal digits, random and never reused; recorded as the author of what the principal writes. It
  *     does not reveal who that is
- * @param name login name, 1 to 128 bytes of UTF-8; unique among the active principals
+ * @param name login name, 1 to 128 bytes of UTF-8; unique among the active principals, except those of single sign-on
  * @param active false after it was removed, which is final; it then has no rights
  * @param grants its grants, sorted and without duplicates; empty after it was removed
  */
@@ -78,6 +78,16 @@ public record Principal(String id, String name, boolean active, List<Grant> gran
         if (name.indexOf(':') >= 0 || !name.equals(name.strip())) {
             throw new IllegalArgumentException(
                     "a principal's name must not contain a colon, or begin or end with white space: '" + name + "'");
+        }
+    }
+
+    /** Whether a text can be a name. */
+    public static boolean isName(String text) {
+        try {
+            checkName(text);
+            return true;
+        } catch (IllegalArgumentException e) {
+            return false;
         }
     }
 

@@ -41,8 +41,8 @@ public final class Batch {
 
     private static final byte[] EMPTY = {};
 
-    /** The conditions of {@link Principals#basis}: one on the principal, and one on its credential. */
-    private static final int ON_RIGHTS_MAX = 2;
+    /** The conditions of {@link Principals#basis}: on the principal, on its credential, and on up to 100 of its groups. */
+    private static final int ON_RIGHTS_MAX = 102;
 
     /**
      * An upper bound for an entry of a system table, leaf data and value together. The value may contain the key of an

@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
@@ -333,4 +334,15 @@ public sealed interface Operation {
 
     /** Links a principal to an account of single sign-on. The entry needs a salt. */
     record SetIdentity(String principal, Identity identity) implements Operation {}
+
+    /**
+     * As {@link AddPrincipal}, unless a principal was added or changed since the proposer has looked for an identity. No rule may
+     * read an erasable value, so only this keeps two members from adding the same person.
+     *
+     * @param entries how many entries the ledger had then
+     */
+    record AddIfUnchanged(AddPrincipal add, long entries) implements Operation {}
+
+    /** Makes a principal a group. The same batch must add that principal. */
+    record SetGroup(String principal, Group group) implements Operation {}
 }

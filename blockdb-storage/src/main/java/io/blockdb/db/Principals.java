@@ -1,14 +1,18 @@
 package io.blockdb.db;
 
+import io.blockdb.access.Account;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.access.TokenText;
 import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.CredentialsTable;
+import io.blockdb.db.rules.GroupEntries;
 import io.blockdb.db.rules.PrincipalsTable;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
@@ -77,8 +81,11 @@ public final class Principals {
 
     /** All principals, including removed ones, sorted by id. */
     public List<Principal> list() throws IOException {
+        return list(views.get());
+    }
+
+    private static List<Principal> list(ReadView view) throws IOException {
         List<Principal> found = new ArrayList<>();
-        ReadView view = views.get();
         try (KeyCursor cursor = view.cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
             while (cursor.next()) {
                 if (PrincipalsTable.isPrincipal(cursor.key())) {
@@ -116,20 +123,64 @@ public final class Principals {
         return value == null ? null : CredentialsTable.identity(value);
     }
 
+    /** As {@link #list}, with what each principal stands for at a provider of single sign-on. */
+    public List<Account> accounts() throws IOException {
+        return accounts(views.get());
+    }
+
+    private static List<Account> accounts(ReadView view) throws IOException {
+        List<Account> found = new ArrayList<>();
+        for (Principal principal : list(view)) {
+            byte[] group = view.get(SystemTables.PRINCIPALS, GroupEntries.key(principal.id()));
+            found.add(new Account(
+                    principal, identity(view, principal.id()), group == null ? null : GroupEntries.group(group)));
+        }
+        return found;
+    }
+
+    /** The active principals that are groups. Reads no others. */
+    public List<Account> groups() throws IOException {
+        List<Account> found = new ArrayList<>();
+        ReadView view = views.get();
+        try (KeyCursor cursor = view.cursor(SystemTables.PRINCIPALS, KeyRange.prefix(GroupEntries.key("")))) {
+            while (cursor.next()) {
+                Principal principal = find(view, String.valueOf(GroupEntries.idIn(cursor.key())));
+                if (principal != null && principal.active()) {
+                    found.add(new Account(principal, null, GroupEntries.group(cursor.value())));
+                }
+            }
+        }
+        return found;
+    }
+
     /** The active principal of an account of single sign-on, or null. Searches all principals. */
     public @Nullable Principal byIdentity(String issuer, String subject) throws IOException {
-        for (Principal principal : list()) {
-            Identity identity = principal.active() ? identity(views.get(), principal.id()) : null;
+        return byIdentity(accounts(), issuer, subject);
+    }
+
+    private static @Nullable Principal byIdentity(List<Account> accounts, String issuer, String subject) {
+        for (Account account : accounts) {
+            Identity identity = account.identity();
             if (identity != null
                     && identity.issuer().equals(issuer)
                     && identity.subject().equals(subject)) {
-                return principal;
+                return account.principal();
             }
         }
         return null;
     }
 
-    /** The active principal with a name, or null. Searches all principals. */
+    /** The principal that has a name to itself, because it is not of single sign-on; or null. */
+    private static @Nullable Principal ownerOf(List<Account> accounts, String name) {
+        return accounts.stream()
+                .filter(account -> account.identity() == null)
+                .map(Account::principal)
+                .filter(principal -> principal.active() && principal.name().equals(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The first active principal with a name, or null. Searches all principals. */
     public @Nullable Principal named(String name) throws IOException {
         for (Principal principal : list()) {
             if (principal.active() && principal.name().equals(name)) {
@@ -139,12 +190,31 @@ public final class Principals {
         return null;
     }
 
+    /**
+     * The one active principal of a list that has a name, or null.
+     *
+     * @throws RefusedException if several have it
+     */
+    public static @Nullable Principal only(List<Principal> principals, String name) {
+        List<Principal> named = principals.stream()
+                .filter(each -> each.active() && each.name().equals(name))
+                .toList();
+        if (named.size() > 1) {
+            throw new RefusedException(
+                    RefusedException.Reason.PRINCIPAL_CONFLICT,
+                    List.of(),
+                    named.size() + " principals have the name '" + name + "': use one of the ids "
+                            + named.stream().map(Principal::id).toList() + ". 'auth list' shows their subjects");
+        }
+        return named.isEmpty() ? null : named.get(0);
+    }
+
     /** The tokens of all principals, including revoked ones, sorted by the principal's id, then by their own. */
     public List<ApiToken> tokens() throws IOException {
         List<ApiToken> found = new ArrayList<>();
         try (KeyCursor cursor = views.get().cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
             while (cursor.next()) {
-                if (!PrincipalsTable.isPrincipal(cursor.key())) {
+                if (PrincipalsTable.tokenOf(cursor.key()) != null) {
                     found.add(PrincipalsTable.token(cursor.key(), cursor.value()));
                 }
             }
@@ -222,18 +292,98 @@ public final class Principals {
     }
 
     /**
-     * Adds a principal that logs in by single sign-on.
+     * Adds a principal that logs in by single sign-on. Several of them may have the same name.
      *
-     * @throws RefusedException if an active principal has the name or the account
+     * @throws RefusedException if an active principal has the account, or one of another kind has the name
      */
     public synchronized Principal addSignOn(Identity identity, Collection<Grant> grants, String author)
             throws IOException {
-        refuseIfTaken(named(identity.name()), "name");
-        refuseIfTaken(byIdentity(identity.issuer(), identity.subject()), "subject");
         String id = drawId();
-        Principal stored = Principal.of(id, SIGN_ON_PREFIX + id, grants);
-        writePath.define(List.of(new Operation.AddPrincipal(stored), new Operation.SetIdentity(id, identity)), author);
+        Changing adding = view -> {
+            List<Account> accounts = accounts(view);
+            refuseIfTaken(ownerOf(accounts, identity.name()), "name");
+            refuseIfTaken(byIdentity(accounts, identity.issuer(), identity.subject()), "subject");
+            return signOn(view, id, identity, grants);
+        };
+        if (state.level() < GroupEntries.LEVEL) {
+            writePath.define(adding.from(views.get()).operations(), author);
+        } else {
+            change(adding, author);
+        }
         return Principal.of(id, identity.name(), grants);
+    }
+
+    private Change signOn(ReadView view, String id, Identity identity, Collection<Grant> grants) {
+        Operation.AddPrincipal add = new Operation.AddPrincipal(Principal.of(id, SIGN_ON_PREFIX + id, grants));
+        Operation first = state.level() < GroupEntries.LEVEL ? add : new Operation.AddIfUnchanged(add, view.entries());
+        return new Change(List.of(first, new Operation.SetIdentity(id, identity)), 0);
+    }
+
+    /**
+     * The principal of a member of a {@linkplain #addGroup group}. At the first login this adds it, without grants.
+     *
+     * <p>A removal erases whose account it was. So a token that is older than any removal of such a principal adds none.
+     *
+     * @param names the first one is taken that is valid and cannot be mistaken for a principal of another kind
+     * @param issuedAt when the provider has issued the token, in microseconds since the Unix epoch
+     * @return null if the token is too old
+     * @throws IllegalArgumentException if the issuer or the subject is not valid
+     */
+    public synchronized @Nullable Principal logIn(String issuer, String subject, List<String> names, long issuedAt)
+            throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            ReadView view = views.get();
+            List<Account> accounts = accounts(view);
+            Principal known = byIdentity(accounts, issuer, subject);
+            if (known != null || issuedAt <= lastRemoval(view, accounts)) {
+                return known;
+            }
+            String id = drawId();
+            String name = names.stream()
+                    .filter(each -> Principal.isName(each) && !Principal.isId(each) && ownerOf(accounts, each) == null)
+                    .findFirst()
+                    .orElse(SIGN_ON_PREFIX + id);
+            try {
+                writePath.define(
+                        signOn(view, id, new Identity(issuer, subject, name), List.of())
+                                .operations(),
+                        id);
+                return Principal.of(id, name, List.of());
+            } catch (RefusedException e) {
+                if (e.reason() != RefusedException.Reason.CREDENTIAL_CHANGED || attempt == ATTEMPTS_MAX) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** When a principal of single sign-on was last removed. */
+    private long lastRemoval(ReadView view, List<Account> accounts) throws IOException {
+        long last = -1;
+        for (Account account : accounts) {
+            Principal principal = account.principal();
+            if (!principal.active() && principal.name().equals(SIGN_ON_PREFIX + principal.id())) {
+                last = Math.max(
+                        last,
+                        view.newestSequence(SystemTables.PRINCIPALS, PrincipalsTable.principalKey(principal.id())));
+            }
+        }
+        return last < 0
+                ? Long.MIN_VALUE
+                : new LastBlockCache(state.ledger()).of(last).header().timestamp();
+    }
+
+    /**
+     * Adds a principal that stands for a group. Nobody logs in as it, but the members of the group have its grants.
+     *
+     * @throws RefusedException if an active principal has the name, or is this group
+     */
+    public Principal addGroup(String name, Group group, Collection<Grant> grants, String author) throws IOException {
+        Principal principal = Principal.of(drawId(), name, grants);
+        requireNoSignOnNamed(name);
+        writePath.define(
+                List.of(new Operation.AddPrincipal(principal), new Operation.SetGroup(principal.id(), group)), author);
+        return principal;
     }
 
     /** The rules of the ledger compare only the names in {@code _principals}, because no rule may depend on an erasable value. */
@@ -391,14 +541,23 @@ public final class Principals {
      */
     public @Nullable Proven byPassword(String name, char[] password, int rounds) throws IOException {
         ReadView view = views.get();
-        Principal principal = named(name);
-        Revision found = principal == null ? null : view.credential(CredentialsTable.passwordKey(principal.id()));
-        byte[] value = found == null ? null : found.value();
-        if (principal == null || found == null || value == null) {
-            PasswordHash.matchesNothing(password, rounds);
-            return null;
+        boolean hashed = false;
+        for (Principal principal : list(view)) {
+            Revision found = principal.name().equals(name)
+                    ? view.credential(CredentialsTable.passwordKey(principal.id()))
+                    : null;
+            byte[] value = found == null ? null : found.value();
+            if (found != null
+                    && value != null
+                    && CredentialsTable.password(value).matches(password)) {
+                return new Proven(principal, found.sequence());
+            }
+            hashed |= value != null;
         }
-        return CredentialsTable.password(value).matches(password) ? new Proven(principal, found.sequence()) : null;
+        if (!hashed) {
+            PasswordHash.matchesNothing(password, rounds);
+        }
+        return null;
     }
 
     /** Sequence of the entry with the password of a principal, or -1 if it has none. */

@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
+import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
 import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.rules.GroupEntries;
 import io.blockdb.ledger.LedgerBlock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -89,6 +92,62 @@ class AccessRulesTest {
                 "_credentials " + ADA + "/token/" + TOKEN + " {\"scheme\":\"sha256\",\"hash\":\"" + "A".repeat(43)
                         + "=\"}",
                 lastValue(1));
+    }
+
+    private static Operation group(String id, String value) {
+        return new Operation.SetGroup(id, new Group("https://i", "groups", value));
+    }
+
+    private void raiseLevel() throws IOException {
+        engine.commits(new Ask().operation(new Operation.RaiseLevel(GroupEntries.LEVEL, "test")));
+    }
+
+    @Test
+    void onlyANewPrincipalBecomesAGroupAndItGetsNoCredentials() throws IOException {
+        engine.refuses(Reason.LEVEL_CONFLICT, List.of(1), add(ADA, "ada").operation(group(ADA, "g")));
+        raiseLevel();
+        engine.refuses(Reason.NO_SUCH_PRINCIPAL, List.of(0), new Ask().operation(group(ADA, "g")));
+        engine.refuses(
+                Reason.INVALID,
+                List.of(2),
+                add(ADA, "ada").operation(password(1), 5).operation(group(ADA, "g")));
+        Commit first = engine.commits(add(ADA, "ada").operation(group(ADA, "g")));
+        assertEquals(
+                "_principals group/" + ADA + " {\"issuer\":\"https://i\",\"claim\":\"groups\",\"value\":\"g\"}",
+                lastValue(1));
+        engine.isSameAs(first, add(ADA, "ada").operation(group(ADA, "g")));
+        engine.refuses(Reason.INVALID, List.of(0), new Ask().operation(group(ADA, "other")));
+        engine.refuses(Reason.INVALID, List.of(0), new Ask().operation(password(1), 5));
+        engine.refuses(Reason.INVALID, List.of(0), new Ask().operation(token()));
+
+        Ask same = add(BOB, "bob").operation(group(BOB, "g"));
+        engine.refuses(Reason.PRINCIPAL_CONFLICT, List.of(1), same);
+        engine.commits(new Ask().operation(new Operation.RemovePrincipal(ADA)));
+        engine.commits(same);
+    }
+
+    private static Ask firstLogin(String id, long entries) {
+        Identity identity = new Identity("https://i", "17", "Ada");
+        Operation.AddPrincipal add = new Operation.AddPrincipal(Principal.of(id, "sso-" + id, List.of()));
+        return new Ask()
+                .operation(new Operation.AddIfUnchanged(add, entries))
+                .operation(new Operation.SetIdentity(id, identity), 5);
+    }
+
+    @Test
+    void ofTwoFirstLoginsThatHaveSeenTheSameLedgerOneIsRefused() throws IOException {
+        engine.refuses(Reason.LEVEL_CONFLICT, List.of(0), firstLogin(ADA, 0));
+        raiseLevel();
+        long seen = engine.db.snapshot().sequence();
+        engine.commits(new Ask().put("t", "other writes", "do not count"));
+
+        List<Outcome> outcomes =
+                engine.apply(firstLogin(ADA, seen), firstLogin(BOB, seen)).outcomes();
+
+        long added = EngineFixture.committed(outcomes.get(0)).sequence();
+        EngineFixture.refused(Reason.CREDENTIAL_CHANGED, List.of(0), outcomes.get(1));
+        engine.refuses(Reason.CREDENTIAL_CHANGED, List.of(0), firstLogin(BOB, added));
+        engine.commits(firstLogin(BOB, added + 1));
     }
 
     @Test

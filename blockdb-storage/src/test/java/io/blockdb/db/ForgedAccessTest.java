@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
@@ -16,6 +17,8 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.ErasuresTable;
+import io.blockdb.db.rules.GroupEntries;
+import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.PrincipalsTable;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
@@ -174,6 +177,33 @@ class ForgedAccessTest {
                         PrincipalsTable.value(Principal.of(NEW, "bob", List.of())),
                         SALT,
                         0));
+    }
+
+    private static BlockEntry group(String id) {
+        return put(GroupEntries.key(id), GroupEntries.value(new Group("https://i", "groups", "g")));
+    }
+
+    @Test
+    void aGroupIsANewPrincipalWithoutCredentials() throws IOException {
+        BlockEntry level = entry(
+                EntryLeaf.KIND_PUT,
+                SystemTables.FORMAT,
+                LevelTable.KEY,
+                LevelTable.value(GroupEntries.LEVEL, "test"),
+                NOTHING,
+                0);
+        BlockEntry finance = principal(Principal.of(NEW, "finance", List.of()));
+        String other = "00000000000000bb";
+        assertTrue(verify(level, finance, group(NEW)).valid());
+
+        String reason = "cannot become this group";
+        refused(reason, finance, group(NEW));
+        refused(reason, level, group(NEW));
+        refused(reason, level, group(ada.id()));
+        refused(reason, level, finance, group(NEW), group(NEW));
+        refused(reason, level, finance, group(NEW), principal(Principal.of(other, "other", List.of())), group(other));
+        refused("a credential of a group", level, finance, group(NEW), credential(CredentialsTable.passwordKey(NEW)));
+        refused("does not parse", level, finance, put(GroupEntries.key(NEW), "{}".getBytes(UTF_8)));
     }
 
     @Test

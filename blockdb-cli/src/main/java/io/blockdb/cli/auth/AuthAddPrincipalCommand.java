@@ -1,7 +1,9 @@
 package io.blockdb.cli.auth;
 
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Principal;
+import io.blockdb.cli.database.Accounts;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -17,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /** {@code auth add-principal}: adds a person or a program. */
 @Command(
         name = "add-principal",
-        description = "Add a principal: a person or a program that may use a server.",
+        description = "Add a principal: a person, a program or a group that may use a server.",
         footer = {
             "",
             "reader: can read values. writer: can put, delete and write batches, but not read. Both are for all",
@@ -27,10 +29,12 @@ import picocli.CommandLine.Parameters;
             "The name stays in the ledger forever. If a person may have to be forgotten one day, choose a name",
             "that does not identify them. To let the principal log in, set a password or create a token.",
             "With --subject it logs in by single sign-on, and its removal erases the name and the subject.",
+            "With --group, all whose token names the group have its roles, and get a principal at their first login.",
             "",
             "Examples:",
             "  blockdb-cli auth add-principal root --role admin",
-            "  blockdb-cli auth add-principal billing --role reader --role writer --table invoices"
+            "  blockdb-cli auth add-principal billing --role reader --role writer --table invoices",
+            "  blockdb-cli auth add-principal Finance --group finance --role reader"
         })
 final class AuthAddPrincipalCommand extends BaseCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The name: 1 to 128 bytes, without a colon.")
@@ -39,10 +43,16 @@ final class AuthAddPrincipalCommand extends BaseCommand {
     @Option(names = "--subject", paramLabel = "SUB", description = "For single sign-on: the claim sub of its tokens.")
     private @Nullable String subject;
 
+    @Option(names = "--group", paramLabel = "GROUP", description = "For single sign-on: a group, as tokens name it.")
+    private @Nullable String group;
+
+    @Option(names = "--claim", paramLabel = "CLAIM", description = "The claim that lists the groups. Default: groups.")
+    private @Nullable String claim;
+
     @Option(
             names = "--issuer",
             paramLabel = "URL",
-            description = "Their claim iss. Default with --url: that of the server.")
+            description = "The claim iss of the tokens. Default with --url: that of the server.")
     private @Nullable String issuer;
 
     @Mixin
@@ -58,15 +68,23 @@ final class AuthAddPrincipalCommand extends BaseCommand {
         OutputFormat format = format();
         Principal.checkName(name);
         List<Grant> grants = roles.grants();
-        if (issuer != null && subject == null) {
-            throw new IllegalArgumentException("--issuer needs --subject");
+        if (issuer != null && subject == null && group == null) {
+            throw new IllegalArgumentException("--issuer needs --subject or --group");
         }
-        Principal added = database()
-                .writing(db -> subject == null
-                        ? db.accounts().add(name, grants)
-                        : db.accounts().addSignOn(name, issuer, subject, grants));
+        if (group == null ? claim != null : subject != null) {
+            throw new IllegalArgumentException(
+                    group == null ? "--claim needs --group" : "give --subject or --group, not both");
+        }
+        Principal added = database().writing(db -> add(db.accounts(), grants));
         String sentence = "Successfully added principal %s (id %s)".formatted(Text.printable(name), added.id());
         PrincipalRows.print(out(), format, sentence, added);
         return ExitCode.DONE;
+    }
+
+    private Principal add(Accounts accounts, List<Grant> grants) throws IOException {
+        if (group != null) {
+            return accounts.addGroup(name, issuer, claim == null ? Group.USUAL_CLAIM : claim, group, grants);
+        }
+        return subject == null ? accounts.add(name, grants) : accounts.addSignOn(name, issuer, subject, grants);
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.cli.auth;
 
+import io.blockdb.access.Account;
 import io.blockdb.access.Principal;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
@@ -17,7 +18,8 @@ import picocli.CommandLine.Option;
         description = "List the principals and their roles.",
         footer = {
             "",
-            "The id is recorded as the author of what a principal writes.",
+            "The id is recorded as the author of what a principal writes. With single sign-on, the list also has",
+            "the groups, and for an admin the subjects.",
             "",
             "Examples:",
             "  blockdb-cli auth list",
@@ -35,13 +37,16 @@ final class AuthListCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        List<Principal> principals = database().reading(db -> db.accounts().principals()).stream()
-                .filter(principal -> all || principal.active())
-                .sorted(Comparator.comparing(Principal::name).thenComparing(Principal::id))
+        List<Account> accounts = database().reading(db -> db.accounts().accounts()).stream()
+                .filter(account -> all || account.principal().active())
+                .sorted(Comparator.comparing(
+                        Account::principal,
+                        Comparator.comparing(Principal::name).thenComparing(Principal::id)))
                 .toList();
-        try (Rows rows = Rows.of(format, session(), PrincipalRows.COLUMNS)) {
-            for (Principal principal : principals) {
-                PrincipalRows.add(rows, principal);
+        boolean signOn = accounts.stream().anyMatch(account -> account.identity() != null || account.group() != null);
+        try (Rows rows = Rows.of(format, session(), signOn ? PrincipalRows.SIGN_ON_COLUMNS : PrincipalRows.COLUMNS)) {
+            for (Account account : accounts) {
+                PrincipalRows.add(rows, account.principal(), signOn ? PrincipalRows.signOn(account) : List.of());
             }
         }
         return ExitCode.DONE;

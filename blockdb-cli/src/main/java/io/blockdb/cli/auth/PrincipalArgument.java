@@ -3,6 +3,7 @@ package io.blockdb.cli.auth;
 import io.blockdb.access.Principal;
 import io.blockdb.base.Spelling;
 import io.blockdb.cli.database.Accounts;
+import io.blockdb.db.Principals;
 import io.blockdb.db.RefusedException;
 import java.io.IOException;
 import java.util.List;
@@ -16,15 +17,14 @@ final class PrincipalArgument {
     /**
      * Finds the principal by its name or id.
      *
-     * @throws RefusedException if there is none, or it was removed
+     * @throws RefusedException if there is none, if it was removed, or if several have the name
      */
     Principal in(Accounts accounts) throws IOException {
         List<Principal> active =
                 accounts.principals().stream().filter(Principal::active).toList();
-        for (Principal principal : active) {
-            if (principal.name().equals(written)) {
-                return principal;
-            }
+        Principal named = Principals.only(active, written);
+        if (named != null) {
+            return named;
         }
         for (Principal principal : active) {
             if (principal.id().equals(written)) {

@@ -1,6 +1,9 @@
 package io.blockdb.cli.auth;
 
+import io.blockdb.access.Account;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
+import io.blockdb.access.Identity;
 import io.blockdb.access.Principal;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Output;
@@ -9,6 +12,7 @@ import io.blockdb.cli.output.Rows;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Principals as records. */
 final class PrincipalRows {
@@ -18,14 +22,32 @@ final class PrincipalRows {
             Column.text("state", "STATE"),
             Column.text("roles", "ROLES"));
 
+    static final List<Column> SIGN_ON_COLUMNS = Stream.concat(
+                    COLUMNS.stream(),
+                    Stream.of(
+                            Column.text("subject", "SUBJECT"),
+                            Column.text("claim", "CLAIM"),
+                            Column.text("group", "GROUP")))
+            .toList();
+
     private PrincipalRows() {}
 
-    static void add(Rows rows, Principal principal) throws IOException {
-        rows.add(
+    /** The values of the columns that {@link #SIGN_ON_COLUMNS} adds. */
+    static List<String> signOn(Account account) {
+        Identity identity = account.identity();
+        Group group = account.group();
+        return group == null
+                ? List.of(identity == null ? "" : identity.subject(), "", "")
+                : List.of("", group.claim(), group.value());
+    }
+
+    static void add(Rows rows, Principal principal, List<String> more) throws IOException {
+        Stream<String> values = Stream.of(
                 principal.name(),
                 principal.id(),
                 principal.active() ? "active" : "removed",
                 principal.grants().stream().map(Grant::toString).collect(Collectors.joining(", ")));
+        rows.add(Stream.concat(values, more.stream()).toArray());
     }
 
     /** Writes the sentence, or in JSON the principal. */
@@ -35,7 +57,7 @@ final class PrincipalRows {
             return;
         }
         try (Rows rows = Rows.object(out, COLUMNS, false)) {
-            add(rows, principal);
+            add(rows, principal, List.of());
         }
     }
 }

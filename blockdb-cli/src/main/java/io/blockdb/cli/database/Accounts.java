@@ -1,5 +1,6 @@
 package io.blockdb.cli.database;
 
+import io.blockdb.access.Account;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
@@ -30,6 +31,9 @@ public interface Accounts {
     /** All principals, including removed ones. */
     List<Principal> principals() throws IOException;
 
+    /** As {@link #principals}, with their subjects and groups. */
+    List<Account> accounts() throws IOException;
+
     /** The tokens of all principals, including revoked ones. */
     List<ApiToken> tokens() throws IOException;
 
@@ -42,6 +46,10 @@ public interface Accounts {
      * @param issuer null for that of the server's settings
      */
     Principal addSignOn(String name, @Nullable String issuer, String subject, List<Grant> grants) throws IOException;
+
+    /** Adds a principal that stands for a group. The issuer is as in {@link #addSignOn}. */
+    Principal addGroup(String name, @Nullable String issuer, String claim, String group, List<Grant> grants)
+            throws IOException;
 
     /** Grants and revokes roles, and returns the changed principal. */
     Principal change(String id, List<Grant> granted, List<Grant> revoked) throws IOException;

@@ -1,7 +1,9 @@
 package io.blockdb.cli.database;
 
+import io.blockdb.access.Account;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
@@ -32,6 +34,11 @@ public final class EmbeddedAccounts implements Accounts {
     }
 
     @Override
+    public List<Account> accounts() throws IOException {
+        return principals.accounts();
+    }
+
+    @Override
     public List<ApiToken> tokens() throws IOException {
         return principals.tokens();
     }
@@ -44,10 +51,20 @@ public final class EmbeddedAccounts implements Accounts {
     @Override
     public Principal addSignOn(String name, @Nullable String issuer, String subject, List<Grant> grants)
             throws IOException {
+        return principals.addSignOn(new Identity(required(issuer, "--subject"), subject, name), grants, NOBODY);
+    }
+
+    @Override
+    public Principal addGroup(String name, @Nullable String issuer, String claim, String group, List<Grant> grants)
+            throws IOException {
+        return principals.addGroup(name, new Group(required(issuer, "--group"), claim, group), grants, NOBODY);
+    }
+
+    private static String required(@Nullable String issuer, String option) {
         if (issuer == null) {
-            throw new IllegalArgumentException("--subject needs --issuer, unless you name a server with --url");
+            throw new IllegalArgumentException(option + " needs --issuer, unless you name a server with --url");
         }
-        return principals.addSignOn(new Identity(issuer, subject, name), grants, NOBODY);
+        return issuer;
     }
 
     @Override

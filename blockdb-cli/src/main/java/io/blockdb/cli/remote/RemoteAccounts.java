@@ -1,5 +1,6 @@
 package io.blockdb.cli.remote;
 
+import io.blockdb.access.Account;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
@@ -14,6 +15,11 @@ record RemoteAccounts(RemoteStore server) implements Accounts {
     @Override
     public List<Principal> principals() throws IOException {
         return server.execute(AccountCalls.principals());
+    }
+
+    @Override
+    public List<Account> accounts() throws IOException {
+        return server.execute(AccountCalls.accounts());
     }
 
     @Override
@@ -32,6 +38,13 @@ record RemoteAccounts(RemoteStore server) implements Accounts {
     public Principal addSignOn(String name, @Nullable String issuer, String subject, List<Grant> grants)
             throws IOException {
         Principal added = server.execute(AccountCalls.addSignOn(name, issuer, subject));
+        return grants.isEmpty() ? added : change(added.id(), grants, List.of());
+    }
+
+    @Override
+    public Principal addGroup(String name, @Nullable String issuer, String claim, String group, List<Grant> grants)
+            throws IOException {
+        Principal added = server.execute(AccountCalls.addGroup(name, issuer, claim, group));
         return grants.isEmpty() ? added : change(added.id(), grants, List.of());
     }
 

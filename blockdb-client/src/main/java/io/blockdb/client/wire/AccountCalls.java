@@ -1,8 +1,11 @@
 package io.blockdb.client.wire;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.access.Account;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
+import io.blockdb.access.Identity;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.proof.MalformedException;
@@ -28,6 +31,20 @@ public final class AccountCalls {
         return ApiRequest.get(PRINCIPALS).reading(all -> all.objects("principals", AccountCalls::principal));
     }
 
+    /** As {@link #principals}, with their subjects and groups. */
+    public static ApiCall<List<Account>> accounts() {
+        return ApiRequest.get(PRINCIPALS).reading(all -> all.objects("principals", AccountCalls::account));
+    }
+
+    private static Account account(ResponseFields fields) throws IOException, MalformedException {
+        String subject = fields.textOrNull("subject");
+        String group = fields.textOrNull("group");
+        return new Account(
+                principal(fields),
+                subject == null ? null : new Identity(fields.text("issuer"), subject, fields.text("name")),
+                group == null ? null : new Group(fields.text("issuer"), fields.text("claim"), group));
+    }
+
     private static Principal principal(ResponseFields fields) throws IOException, MalformedException {
         return new Principal(
                 fields.text("id"),
@@ -45,6 +62,18 @@ public final class AccountCalls {
         return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
             json.writeStringField("name", name);
             json.writeStringField("subject", subject);
+            if (issuer != null) {
+                json.writeStringField("issuer", issuer);
+            }
+        }));
+    }
+
+    /** Adds a principal that stands for a group, without grants. */
+    public static ApiCall<Principal> addGroup(String name, @Nullable String issuer, String claim, String group) {
+        return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
+            json.writeStringField("name", name);
+            json.writeStringField("claim", claim);
+            json.writeStringField("group", group);
             if (issuer != null) {
                 json.writeStringField("issuer", issuer);
             }

@@ -2,6 +2,7 @@ package io.blockdb.raft.log;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
@@ -82,6 +83,8 @@ public final class ProposalCodec {
     private static final int RULE_CHECK = 35;
     private static final int SET_RULE = 36;
     private static final int SET_IMPLICIT_TABLES = 37;
+    private static final int ADD_IF_UNCHANGED = 38;
+    private static final int SET_GROUP = 39;
 
     private ProposalCodec() {}
 
@@ -275,6 +278,15 @@ public final class ProposalCodec {
             out.text(set.identity().issuer());
             out.text(set.identity().subject());
             out.text(set.identity().name());
+        } else if (operation instanceof Operation.AddIfUnchanged guarded) {
+            Principal principal = guarded.add().principal();
+            grants(out.u8(ADD_IF_UNCHANGED).text(principal.id()).text(principal.name()), principal.grants());
+            out.i64(guarded.entries());
+        } else if (operation instanceof Operation.SetGroup set) {
+            out.u8(SET_GROUP).text(set.principal());
+            out.text(set.group().issuer())
+                    .text(set.group().claim())
+                    .text(set.group().value());
         } else {
             throw new IllegalArgumentException("no bytes are defined for " + operation);
         }
@@ -376,6 +388,10 @@ public final class ProposalCodec {
             case SET_PASSWORD ->
                 new Operation.SetPassword(in.text(), PasswordHash.kept(length(in), in.sized(), in.sized()));
             case SET_IDENTITY -> new Operation.SetIdentity(in.text(), new Identity(in.text(), in.text(), in.text()));
+            case ADD_IF_UNCHANGED ->
+                new Operation.AddIfUnchanged(
+                        new Operation.AddPrincipal(Principal.of(in.text(), in.text(), grants(in))), in.i64());
+            case SET_GROUP -> new Operation.SetGroup(in.text(), new Group(in.text(), in.text(), in.text()));
             case SET_TOKEN -> new Operation.SetToken(in.text(), in.text(), in.sized());
             default ->
                 throw in.corrupt(

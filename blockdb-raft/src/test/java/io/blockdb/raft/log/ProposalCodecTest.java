@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Identity;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
@@ -143,6 +144,21 @@ class ProposalCodecTest {
         Batch read = ProposalCodec.read(in).get(0);
         assertEquals(operations, read.operations());
         assertEquals(check, read.ruleCheck());
+    }
+
+    @Test
+    void aGroupAndAFirstLoginHaveFixedBytes() throws IOException {
+        List<Operation> operations = List.of(
+                new Operation.SetGroup("p", new Group("i", "c", "v")),
+                new Operation.AddIfUnchanged(
+                        new Operation.AddPrincipal(Principal.of("0".repeat(16), "n", List.of())), 7));
+        byte[] bytes = encode(List.of(new Batch("", operations, List.of(Batch.NO_SALT, Batch.NO_SALT), null)));
+        assertEquals(
+                "01000002" + "27017001690163017600" + "2610" + "30".repeat(16) + "016e00000000000000000700",
+                HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
+        ByteReader in = reader(bytes);
+        ProposalHeader.read(in);
+        assertEquals(operations, ProposalCodec.read(in).get(0).operations());
     }
 
     @Test

@@ -141,11 +141,7 @@ public final class GrpcServer implements Http2Protocol {
         GrpcCall call = new GrpcCall(this, connection, (HTTP2Stream) stream, facts, method, "gzip".equals(encoding));
         calls.add(call);
         scheduleTimeoutCheck();
-        // Checking a password takes a while.
-        Executor executor =
-                facts.authorization() == null || facts.authorization().startsWith("Bearer ")
-                        ? connection::arrived
-                        : threads;
+        Executor executor = gate.isSlow(facts.authorization()) ? threads : connection::arrived;
         CompletableFuture<?> unused = Task.start(() -> {
                     GrpcMethod checked = check(call, method, encoding, headers.get("grpc-timeout"));
                     return Task.startIn(executor, () -> run(call, checked).thenRun(() -> {}));

@@ -8,6 +8,7 @@ import io.blockdb.server.security.ForbiddenException;
 import io.blockdb.server.security.LockedOutException;
 import io.blockdb.server.security.RequestMetadata;
 import io.blockdb.server.security.UnauthorizedException;
+import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.security.RouteRole;
 import java.io.IOException;
@@ -62,7 +63,8 @@ public final class HttpAuthorizer {
         String relayed = HttpForwarder.principal(ctx);
         Caller caller = relayed == null || relayed.isEmpty()
                 ? authenticator.admit(facts(ctx), access == RouteAccess.READ)
-                : authenticator.forwardedCaller(relayed);
+                : Task.await(authenticator.forwardedCaller(
+                        relayed, HttpForwarder.groups(ctx), RequestBodyReader.threads(ctx)));
         ctx.attribute(HttpArguments.GUARD, authenticator.guard(facts(ctx), caller, RequestBodyReader.threads(ctx)));
         hosts.check(ctx, caller);
         origins.check(ctx, caller, stream);

@@ -44,6 +44,7 @@ public final class HttpForwarder {
     private static final String PRINCIPAL = "X-BlockDB-Principal";
 
     static final String SOURCE = "X-BlockDB-Source";
+    private static final String GROUPS = "X-BlockDB-Groups";
 
     private static final List<String> ASKED = List.of("Accept", "If-None-Match");
     private static final List<String> ANSWERED = List.of(
@@ -86,6 +87,12 @@ public final class HttpForwarder {
         return relayed(ctx, PRINCIPAL);
     }
 
+    /** The ids of that principal's groups. */
+    static List<String> groups(Context ctx) {
+        String ids = relayed(ctx, GROUPS);
+        return ids == null || ids.isEmpty() ? List.of() : List.of(ids.split(",", -1));
+    }
+
     /** What a member says about the client for which it has passed on a request. Null if that comes from a client. */
     static @Nullable String relayed(Context ctx, String header) {
         String named = ctx.header(header);
@@ -106,6 +113,8 @@ public final class HttpForwarder {
         StringJoiner head = new StringJoiner("\r\n", "", "\r\n\r\n")
                 .add((reads ? "GET " : "POST ") + ctx.path() + query + " HTTP/1.0")
                 .add(PRINCIPAL + ": " + HttpArguments.guard(ctx).caller().id())
+                .add(GROUPS + ": "
+                        + String.join(",", HttpArguments.guard(ctx).caller().groups()))
                 .add(SOURCE + ": " + HttpAuthorizer.facts(ctx).source())
                 .add(RequestIds.HEADER + ": " + RequestIds.of(ctx))
                 .add("Content-Length: " + body.length);

@@ -8,6 +8,7 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Task;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -90,8 +91,11 @@ public final class AccessGuard {
         long entries = node.database().snapshot().sequence();
         for (Caller caller = known.caller; known.entries != entries; ) {
             long checked = caller.proof().entries();
-            List<Condition.Unchanged> basis =
-                    node.principals().basis(caller.id(), caller.proof().token());
+            List<Condition.Unchanged> basis = new ArrayList<>(
+                    node.principals().basis(caller.id(), caller.proof().token()));
+            for (String group : caller.groups()) {
+                basis.addAll(node.principals().basis(group, null));
+            }
             if (basis.stream().allMatch(entry -> entry.sequence() < checked)) {
                 known = new Rights(caller, basis, entries);
                 rights = known;

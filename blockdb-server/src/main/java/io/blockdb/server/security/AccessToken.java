@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +54,15 @@ record AccessToken(String subject, Instant expiresAt) {
                     claims.getSubject(), claims.getExpirationTime().toInstant());
         } catch (ParseException | JOSEException | IllegalArgumentException e) {
             throw new UnauthorizedException("the token is not a signed JSON Web Token");
+        }
+    }
+
+    /** The claims of a token that was verified. They are not kept, because a list of groups can be long. */
+    static Map<String, Object> claims(String verified) {
+        try {
+            return SignedJWT.parse(verified).getPayload().toJSONObject();
+        } catch (ParseException e) {
+            throw new IllegalStateException("a token that was verified does not parse", e);
         }
     }
 

@@ -9,6 +9,8 @@ import io.blockdb.db.Principals;
 import io.blockdb.service.ReceiptRights;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,28 +31,61 @@ public final class Caller {
     }
 
     /** Any caller, while authentication is off. May do everything, and has no name to record. */
-    public static final Caller ANYBODY = new Caller(null, AuthenticationBasis.NONE, true, true);
+    public static final Caller ANYBODY = new Caller(null, List.of(), AuthenticationBasis.NONE, true, true);
 
     /** An unauthenticated caller, while reads need no authentication. May read the clients' tables and nothing else. */
-    static final Caller READER = new Caller(null, AuthenticationBasis.NONE, true, false);
+    static final Caller READER = new Caller(null, List.of(), AuthenticationBasis.NONE, true, false);
 
     /** An unauthenticated caller who may only use what is open to all. */
-    public static final Caller NOBODY = new Caller(null, AuthenticationBasis.NONE, false, false);
+    public static final Caller NOBODY = new Caller(null, List.of(), AuthenticationBasis.NONE, false, false);
 
     private final @Nullable Principal principal;
+    private final List<Principal> groups;
     private final AuthenticationBasis proof;
     private final boolean reads;
     private final boolean everything;
 
-    private Caller(@Nullable Principal principal, AuthenticationBasis proof, boolean reads, boolean everything) {
+    private Caller(
+            @Nullable Principal principal,
+            List<Principal> groups,
+            AuthenticationBasis proof,
+            boolean reads,
+            boolean everything) {
         this.principal = principal;
+        this.groups = groups;
         this.proof = proof;
         this.reads = reads;
         this.everything = everything;
     }
 
     static Caller of(Principal principal, AuthenticationBasis proof) {
-        return new Caller(principal, proof, false, false);
+        return of(principal, List.of(), proof);
+    }
+
+    /** @param groups those that its token of single sign-on names */
+    static Caller of(Principal principal, List<Principal> groups, AuthenticationBasis proof) {
+        return new Caller(principal, groups, proof, false, false);
+    }
+
+    /** The ids of the groups whose grants the caller has too. */
+    public List<String> groups() {
+        return groups.stream().map(Principal::id).toList();
+    }
+
+    /** The grants of the principal and of its groups. */
+    public List<Grant> grants() {
+        return Stream.concat(Stream.ofNullable(principal), groups.stream())
+                .flatMap(each -> each.grants().stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    /** Whether the principal or one of its groups has a right. */
+    private boolean has(Predicate<Principal> right) {
+        return principal != null
+                && (right.test(principal)
+                        || (!groups.isEmpty() && groups.stream().anyMatch(right)));
     }
 
     AuthenticationBasis proof() {
@@ -78,36 +113,28 @@ public final class Caller {
         if (table.isWithheld()) {
             return false;
         }
-        Principal known = principal;
-        return everything || (reads && !table.isSystem()) || (known != null && known.mayRead(table));
+        return everything || (reads && !table.isSystem()) || has(each -> each.mayRead(table));
     }
 
     /** Whether the caller may write to a table. */
     public boolean mayWrite(TableName table) {
-        Principal known = principal;
-        return !table.isSystem() && (everything || (known != null && known.mayWrite(table)));
+        return !table.isSystem() && (everything || has(each -> each.mayWrite(table)));
     }
 
     /** Whether the caller may write to some table. */
     public boolean mayWriteAny() {
-        Principal known = principal;
-        return isAdmin() || (known != null && known.grants().stream().anyMatch(grant -> grant.role() == Role.WRITER));
+        return isAdmin() || has(each -> each.grants().stream().anyMatch(grant -> grant.role() == Role.WRITER));
     }
 
     /** Whether the caller may read headers, leaf data and proofs of all tables. */
     public boolean mayAudit() {
-        Principal known = principal;
-        return everything || (known != null && known.mayAudit());
+        return everything || has(Principal::mayAudit);
     }
 
     /** The entries whose receipts the caller may get. */
     public ReceiptRights receiptRights() {
-        Principal known = principal;
-        List<Grant> reading = known == null
-                ? List.of()
-                : known.grants().stream()
-                        .filter(grant -> grant.role() == Role.READER)
-                        .toList();
+        List<Grant> reading =
+                grants().stream().filter(grant -> grant.role() == Role.READER).toList();
         return new ReceiptRights(
                 id(),
                 mayAudit(),
@@ -117,8 +144,7 @@ public final class Caller {
 
     /** Whether the caller may do everything. */
     public boolean isAdmin() {
-        Principal known = principal;
-        return everything || (known != null && known.isAdmin());
+        return everything || has(Principal::isAdmin);
     }
 
     /**

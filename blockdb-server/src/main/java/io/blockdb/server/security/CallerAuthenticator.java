@@ -9,6 +9,8 @@ import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.OidcSettings;
 import io.blockdb.server.node.AccessPolicy;
 import io.blockdb.server.node.Node;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Task;
 import io.blockdb.settings.SettingValues;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,9 +20,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -167,6 +173,15 @@ public final class CallerAuthenticator {
         return TokenText.parse(secret) != null || (signOn != null && SingleSignOn.isToken(secret));
     }
 
+    /** Whether {@link #admit} may take a while: to hash a password, or to add the principal of a first login. */
+    public boolean isSlow(@Nullable String authorization) {
+        if (authorization == null || !authorization.startsWith("Bearer ")) {
+            return authorization != null;
+        }
+        String shown = authorization.substring(7).strip();
+        return signOn != null && SingleSignOn.isToken(shown) && !signOn.knows(shown);
+    }
+
     /**
      * A successful login.
      *
@@ -233,15 +248,33 @@ public final class CallerAuthenticator {
      * The caller of a request that another member of the cluster has admitted and passed on.
      *
      * @param principal id of the principal; empty if authentication is off there
-     * @throws IOException if the principals cannot be read
+     * @param groups as {@link Caller#groups}
+     * @param threads goes on if this member must first catch up, as after a first login
      */
-    public Caller forwardedCaller(String principal) throws IOException {
+    public CompletableFuture<Caller> forwardedCaller(String principal, List<String> groups, Executor threads)
+            throws IOException {
         if (principal.isEmpty()) {
-            return enabled() ? Caller.NOBODY : Caller.ANYBODY;
+            return CompletableFuture.completedFuture(enabled() ? Caller.NOBODY : Caller.ANYBODY);
         }
-        Caller.AuthenticationBasis proof = new Caller.AuthenticationBasis(null, -1, entries());
-        Principal known = node.principals().find(principal);
-        return known == null || !known.active() ? Caller.NOBODY : Caller.of(known, proof);
+        CompletableFuture<?> current =
+                node.principals().find(principal) == null || find(groups).size() < groups.size()
+                        ? node.awaitCurrent(Consistency.LINEARIZABLE, 0)
+                        : CompletableFuture.completedFuture(true);
+        return Task.after(current, threads, () -> {
+            Caller.AuthenticationBasis proof = new Caller.AuthenticationBasis(null, -1, entries());
+            Principal known = node.principals().find(principal);
+            return CompletableFuture.completedFuture(
+                    known == null || !known.active() ? Caller.NOBODY : Caller.of(known, find(groups), proof));
+        });
+    }
+
+    /** The principals with some ids, as far as this member knows them. A removed one has no grants. */
+    private List<Principal> find(List<String> ids) throws IOException {
+        List<Principal> found = new ArrayList<>();
+        for (String id : ids) {
+            Optional.ofNullable(node.principals().find(id)).ifPresent(found::add);
+        }
+        return found;
     }
 
     private long entries() throws IOException {
@@ -280,13 +313,17 @@ public final class CallerAuthenticator {
                 : header.regionMatches(true, 0, "Bearer ", 0, 7)
                         ? byToken(header.substring(7).strip())
                         : principalIfUnchanged(node.principals(), known.id(), proof.password());
-        return now != null && now.active() && now.id().equals(known.id()) ? Caller.of(now, proof) : null;
+        return now != null && now.active() && now.id().equals(known.id())
+                ? Caller.of(now, find(caller.groups()), proof)
+                : null;
     }
 
     /** When the token of a caller expires, in milliseconds since the Unix epoch; {@code Long.MAX_VALUE} if never. */
     public long tokenEndMillis(Caller caller, String shown) throws IOException {
         if (signOn != null && caller.proof().token() == null) {
-            return signOn.authenticate(shown, node.principals()).expiresAt().toEpochMilli();
+            return signOn.authenticate(shown, node.principals(), null)
+                    .expiresAt()
+                    .toEpochMilli();
         }
         String id = caller.proof().token();
         ApiToken token = id == null || id.isEmpty() ? null : node.principals().token(caller.id(), id);
@@ -308,8 +345,10 @@ public final class CallerAuthenticator {
             return Caller.of(proven.principal(), new Caller.AuthenticationBasis("", proven.credential(), entries));
         }
         if (signOn != null && SingleSignOn.isToken(shown)) {
-            Principal signedOn = signOn.authenticate(shown, node.principals()).principal();
-            return Caller.of(signedOn, new Caller.AuthenticationBasis(null, -1, entries));
+            SingleSignOn.Accepted accepted = signOn.authenticate(
+                    shown, node.principals(), added -> trail.done(facts, added.id(), "logged in for the first time"));
+            return Caller.of(
+                    accepted.principal(), accepted.groups(), new Caller.AuthenticationBasis(null, -1, entries));
         }
         Principal principal = byToken(shown);
         if (principal == null) {
@@ -334,7 +373,7 @@ public final class CallerAuthenticator {
         }
         if (signOn != null && SingleSignOn.isToken(shown)) {
             try {
-                return signOn.authenticate(shown, principals).principal();
+                return signOn.authenticate(shown, principals, null).principal();
             } catch (UnauthorizedException e) {
                 return null;
             }

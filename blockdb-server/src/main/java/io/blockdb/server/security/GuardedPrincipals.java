@@ -1,7 +1,9 @@
 package io.blockdb.server.security;
 
+import io.blockdb.access.Account;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Identity;
 import io.blockdb.access.Principal;
 import io.blockdb.db.Commit;
@@ -40,11 +42,16 @@ public final class GuardedPrincipals {
         this.guard = guard;
     }
 
-    /** As {@link Principals#list}. */
-    public List<Principal> list() throws IOException {
-        List<Principal> all = node.principals().list();
-        guard.now().requireAudit();
-        return all;
+    /** As {@link Principals#accounts}. Only an admin who has logged in sees the subjects. */
+    public List<Account> list() throws IOException {
+        List<Account> all = node.principals().accounts();
+        Caller caller = guard.now();
+        caller.requireAudit();
+        return caller.isAdmin() && caller.principal() != null
+                ? all
+                : all.stream()
+                        .map(account -> new Account(account.principal(), null, account.group()))
+                        .toList();
     }
 
     /** As {@link Principals#tokens}. */
@@ -68,6 +75,13 @@ public final class GuardedPrincipals {
     public Principal addSignOn(Identity identity, List<Grant> grants) throws IOException {
         Principal added = node.principals().addSignOn(identity, grants, guard.confirmAdmin());
         guard.done("added principal " + added.id() + " " + added.grants() + " for single sign-on");
+        return added;
+    }
+
+    /** As {@link Principals#addGroup}. */
+    public Principal addGroup(String name, Group group, List<Grant> grants) throws IOException {
+        Principal added = node.principals().addGroup(name, group, grants, guard.confirmAdmin());
+        guard.done("added principal " + added.id() + " " + added.grants() + " for a group");
         return added;
     }
 
@@ -107,7 +121,7 @@ public final class GuardedPrincipals {
     /** As {@link Principals#createToken}, for the principal with a name or an id. Null if there is none. */
     public Principals.@Nullable Issued createToken(String principal, String label, long expiresAt) throws IOException {
         String author = guard.confirmAdmin();
-        Principal named = node.principals().named(principal);
+        Principal named = Principals.only(node.principals().list(), principal);
         if (named == null && !Principal.isId(principal)) {
             return null;
         }

@@ -1,5 +1,6 @@
 package io.blockdb.server.security;
 
+import io.blockdb.access.Account;
 import io.blockdb.access.Principal;
 import io.blockdb.base.Hash;
 import io.blockdb.db.Principals;
@@ -13,12 +14,16 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the principal for an access token of the company's provider. The provider says only who calls. No request waits for
+ * Finds the principal for an access token of the company's provider. The provider says who calls, and in which groups. No request waits for
  * it: a duty fetches its keys, and they stay valid while it is down.
  *
  * <p>Threading: any thread.
@@ -31,6 +36,9 @@ final class SingleSignOn {
     private static final Duration FETCH_PAUSE = Duration.ofSeconds(10);
 
     private static final int CACHED_MAX = 10_000;
+
+    /** The claims that may name a person, the best first. */
+    private static final List<String> NAME_CLAIMS = List.of("name", "preferred_username", "email", "sub");
 
     private final String issuer;
     private final SettingValues config;
@@ -45,10 +53,12 @@ final class SingleSignOn {
     private Instant nextFetch = Instant.MIN;
 
     /** @param accepted by the digest of the token. It goes with the keys that have checked it */
-    private record Fetched(OidcProvider provider, Map<Hash, Accepted> accepted) {}
+    private record Fetched(OidcProvider provider, Map<Hash, Cached> accepted) {}
+
+    private record Cached(String principal, Instant expiresAt) {}
 
     /** A valid token, and whose it is. */
-    record Accepted(Principal principal, Instant expiresAt) {}
+    record Accepted(Principal principal, List<Principal> groups, Instant expiresAt) {}
 
     SingleSignOn(String issuer, SettingValues config, InstantSource clock, InstantSource calendar) {
         this.issuer = issuer;
@@ -88,34 +98,53 @@ final class SingleSignOn {
         return known == null ? null : known.provider();
     }
 
+    /** Whether a token was accepted before, so that it causes no first login. */
+    boolean knows(String shown) {
+        Fetched known = fetched;
+        return known != null && known.accepted().containsKey(Digests.sha256(shown));
+    }
+
     /**
-     * Checks a token, and returns its principal as it is now.
+     * Checks a token, and returns its principal and its groups as they are now.
      *
+     * @param added gets the principal of a first login, which waits for the ledger; null if none may be added
      * @throws UnauthorizedException if the token is not valid, or no principal has its subject
      * @throws UnavailableException if the provider's keys are not known yet
      */
-    Accepted authenticate(String shown, Principals principals) throws IOException {
+    Accepted authenticate(String shown, Principals principals, @Nullable Consumer<Principal> added) throws IOException {
         Fetched known = fetched;
         if (known == null) {
             throw new UnavailableException("this server does not have the keys of " + issuer + " yet: see /health");
         }
         Hash digest = Digests.sha256(shown);
-        Accepted cached = known.accepted().get(digest);
-        Principal principal =
-                cached == null ? null : principals.find(cached.principal().id());
+        Cached cached = known.accepted().get(digest);
+        Principal principal = cached == null ? null : principals.find(cached.principal());
         if (cached != null && principal != null && principal.active()) {
             requireUnexpired(cached.expiresAt());
-            return new Accepted(principal, cached.expiresAt());
+            return new Accepted(principal, groups(shown, principals), cached.expiresAt());
         }
-        Accepted accepted = verify(shown, known.provider(), principals);
+        known.accepted().remove(digest);
+        AccessToken token = verify(shown, known.provider());
+        List<Principal> groups = groups(shown, principals);
+        principal = principals.byIdentity(issuer, token.subject());
+        if (principal == null) {
+            if (added == null
+                    || groups.stream().allMatch(group -> group.grants().isEmpty())) {
+                throw new UnauthorizedException(
+                        "this account has no principal, and none of its groups has a role. An admin adds one"
+                                + " with 'blockdb-cli auth add-principal NAME', and --subject SUB or --group GROUP");
+            }
+            principal = firstLogin(token, AccessToken.claims(shown), principals);
+            added.accept(principal);
+        }
         if (known.accepted().size() >= CACHED_MAX) {
             known.accepted().clear();
         }
-        known.accepted().put(digest, accepted);
-        return accepted;
+        known.accepted().put(digest, new Cached(principal.id(), token.expiresAt()));
+        return new Accepted(principal, groups, token.expiresAt());
     }
 
-    private Accepted verify(String shown, OidcProvider provider, Principals principals) throws IOException {
+    private AccessToken verify(String shown, OidcProvider provider) {
         AccessToken token = AccessToken.verify(
                 shown, provider.keys(), issuer, config.get(OidcSettings.AUDIENCE), calendar.instant());
         if (token == null) {
@@ -124,13 +153,34 @@ final class SingleSignOn {
                     + " has signed the token. If its key is new, try again in " + FETCH_PAUSE.toSeconds() + " seconds");
         }
         requireUnexpired(token.expiresAt());
-        Principal principal = principals.byIdentity(issuer, token.subject());
+        return token;
+    }
+
+    private static List<Principal> groups(String verified, Principals principals) throws IOException {
+        List<Account> all = principals.groups();
+        Map<String, Object> claims = all.isEmpty() ? Map.of() : AccessToken.claims(verified);
+        return all.stream()
+                .filter(account -> Objects.requireNonNull(account.group()).isIn(claims))
+                .map(Account::principal)
+                .toList();
+    }
+
+    private Principal firstLogin(AccessToken token, Map<String, Object> claims, Principals principals)
+            throws IOException {
+        List<String> names = NAME_CLAIMS.stream()
+                .map(claims::get)
+                .filter(String.class::isInstance)
+                .map(String.class::cast)
+                .toList();
+        long issuedAt =
+                claims.get("iat") instanceof Number seconds ? TimeUnit.SECONDS.toMicros(seconds.longValue()) : 0;
+        Principal principal = principals.logIn(issuer, token.subject(), names, issuedAt);
         if (principal == null) {
             throw new UnauthorizedException(
-                    "this account has no principal. An admin adds one for the token's claim sub,"
-                            + " with 'blockdb-cli auth add-principal NAME --subject SUB'");
+                    "this account has no principal. Its token adds none, because the claim iat is not later"
+                            + " than the last 'auth remove' of a person: get a new token from the provider");
         }
-        return new Accepted(principal, token.expiresAt());
+        return principal;
     }
 
     private void requireUnexpired(Instant expiresAt) {

@@ -78,7 +78,7 @@ public final class ShardedServers implements AutoCloseable {
     }
 
     /** A key that begins with a prefix and belongs to a shard. */
-    String key(String table, String prefix, int shard) {
+    public String key(String table, String prefix, int shard) {
         return IntStream.iterate(0, i -> i + 1)
                 .mapToObj(i -> prefix + i)
                 .filter(key -> ShardLayout.shardOf(TableName.of(table), key.getBytes(UTF_8), shards) == shard)

@@ -3,6 +3,7 @@ package io.blockdb.server.security;
 import static io.blockdb.server.http.ShardedServers.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,11 +15,17 @@ import com.nimbusds.jose.jwk.ECKey;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
+import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Identity;
 import io.blockdb.access.Principal;
+import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
+import io.blockdb.db.ConflictException;
 import io.blockdb.db.Options;
 import io.blockdb.db.Principals;
 import io.blockdb.db.RefusedException;
+import io.blockdb.db.WriteBatch;
 import io.blockdb.db.duty.Duties;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
@@ -39,6 +46,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Which tokens of a provider are accepted, and what the ledger keeps about their owners. */
 class SingleSignOnTest {
     private static final String SUBJECT = "ada@example.org";
+
+    private static final TableName INVOICES = TableName.of("invoices");
 
     @TempDir
     private Path directory;
@@ -196,6 +205,142 @@ class SingleSignOnTest {
         assertEquals("sso-" + ada.id(), principals.find(ada.id()).name());
         assertEquals(List.of(), Directories.filesWith(directory, SUBJECT));
         assertEquals(List.of(), Directories.filesWith(directory, "Lovelace"));
+        assertTrue(node.database().verify((done, total, blocks) -> {}).valid());
+    }
+
+    private Principal group(String value, Grant... grants) throws IOException {
+        return node.principals().addGroup(value, new Group(provider.issuer(), "groups", value), List.of(grants), "");
+    }
+
+    private String member(String subject, String name, String... groups) throws Exception {
+        return provider.token(claims().subject(subject).claim("name", name).claim("groups", List.of(groups)));
+    }
+
+    @Test
+    void theFirstLoginWithAGrantedGroupAddsOnePrincipalWithoutGrants() throws Exception {
+        group("finance", Grant.of(Role.WRITER, INVOICES));
+        group("readers", Grant.of(Role.READER));
+        group("idle");
+        node.principals()
+                .addGroup(
+                        "foreign",
+                        new Group("https://other.example.org", "groups", "admins"),
+                        List.of(Grant.of(Role.ADMIN)),
+                        "");
+        long entries = node.database().snapshot().sequence();
+        assertRefused("none of its groups", member("bob", "Bob", "idle", "admins", "Finance", "financ"));
+        assertEquals(entries, node.database().snapshot().sequence());
+
+        String token = member("bob", "Bob", "finance", "readers", "admins");
+        assertTrue(authenticator.isSlow("Bearer " + token));
+        Caller bob = admit(token);
+
+        assertFalse(authenticator.isSlow("Bearer " + token));
+        assertEquals(Principal.of(bob.id(), "Bob", List.of()), bob.principal());
+        assertEquals(List.of(Grant.of(Role.READER), Grant.of(Role.WRITER, INVOICES)), bob.grants());
+        assertTrue(bob.mayWrite(INVOICES)
+                && bob.mayWriteAny()
+                && bob.mayRead(INVOICES)
+                && bob.receiptRights().readsAll());
+        assertFalse(bob.mayWrite(TableName.DEFAULT) || bob.mayAudit() || bob.isAdmin());
+
+        Caller left = admit(member("bob", "Bob"));
+        assertEquals(bob.id(), left.id());
+        assertEquals(List.of(), left.grants());
+        assertEquals(
+                List.of(),
+                admit(node.principals().createToken(bob.id(), "", 0, "").text().reveal())
+                        .grants());
+        assertTrue(admit(token).mayWrite(INVOICES), "the older token keeps its groups");
+        assertTrue(admit(member(SUBJECT, "Ada", "finance")).mayWrite(INVOICES), "a principal that an admin has added");
+    }
+
+    @Test
+    void aClaimMayBeNestedOrHaveDotsOrOneValue() throws Exception {
+        for (String claim : List.of("realm_access.roles", "https://example.org/groups")) {
+            node.principals()
+                    .addGroup(
+                            "g" + claim.length(),
+                            new Group(provider.issuer(), claim, "a:b"),
+                            List.of(Grant.of(Role.AUDITOR)),
+                            "");
+        }
+        assertTrue(admit(provider.token(claims().claim("realm_access", Map.of("roles", List.of("a:b")))))
+                .mayAudit());
+        assertTrue(admit(provider.token(claims().claim("https://example.org/groups", "a:b")))
+                .mayAudit());
+        assertFalse(admit(provider.token(claims().claim("realm_access", "a:b").claim("roles", "a:b")))
+                .mayAudit());
+    }
+
+    @Test
+    void aChangeOfAGroupCountsForRequestsUnderWay() throws Exception {
+        Principal finance = group("finance", Grant.of(Role.WRITER));
+        String token = member("bob", "Bob", "finance");
+        AccessGuard guard = authenticator.guard(request(token), admit(token), Runnable::run);
+        WriteBatch checked = new WriteBatch()
+                .put(INVOICES, new byte[] {1}, new byte[0])
+                .withConditions(guard.rights().basis());
+
+        node.principals().changeGrants(finance.id(), List.of(Grant.of(Role.READER)), finance.grants(), "");
+
+        assertThrows(ConflictException.class, () -> node.database().write(checked));
+        assertEquals(List.of(Grant.of(Role.READER)), guard.now().grants());
+        node.principals().remove(finance.id(), "");
+        assertEquals(List.of(), guard.now().grants());
+    }
+
+    @Test
+    void aTokenFromBeforeARemovalAddsNoPrincipal() throws Exception {
+        group("finance", Grant.of(Role.READER));
+        JWTClaimsSet.Builder bob = claims().subject("bob").claim("groups", "finance");
+        String undated = provider.token(bob);
+        Caller first = admit(undated);
+        node.principals().remove(node.principals().add("program", List.of(), "").id(), "");
+        admit(member("eve", "Eve", "finance"));
+
+        long second = node.principals().remove(first.id(), "").timestamp() / 1_000_000;
+
+        assertRefused("get a new token", undated);
+        assertRefused("get a new token", provider.token(bob.claim("iat", second)));
+        String later = provider.token(bob.claim("iat", second + 1));
+        assertNull(authenticator.reauthenticate(request(later), first));
+        assertNull(node.principals().byIdentity(provider.issuer(), "bob"));
+        assertNotEquals(first.id(), admit(later).id());
+    }
+
+    @Test
+    void peopleShareNamesButPassForNoOtherPrincipal() throws Exception {
+        group("all", Grant.of(Role.AUDITOR));
+        Principal root = node.principals().add("root", List.of(Grant.of(Role.ADMIN)), "");
+        Caller namesake = admit(member("18", "Ada Lovelace", "all"));
+        assertEquals(ada.name(), namesake.principal().name());
+        for (String name : List.of("root", "all", root.id(), "a:b", " ", "x".repeat(129))) {
+            String subject = "s" + name.hashCode();
+            assertEquals(
+                    subject, admit(member(subject, name, "all")).principal().name(), name);
+        }
+        for (Principal each : List.of(ada, namesake.principal())) {
+            char[] password = ("password " + each.id()).toCharArray();
+            node.principals().setPassword(each.id(), password, 1, "");
+            assertEquals(
+                    each, node.principals().byPassword(ada.name(), password, 1).principal());
+        }
+
+        String token =
+                node.principals().createToken(root.id(), "", 0, "").text().reveal();
+        GuardedPrincipals asAdmin =
+                authenticator.guard(request(token), admit(token), Runnable::run).principals();
+        GuardedPrincipals asAuditor = authenticator
+                .guard(request(member("18", "", "all")), namesake, Runnable::run)
+                .principals();
+        assertFails(RefusedException.class, "2 principals have the name", () -> asAdmin.createToken(ada.name(), "", 0));
+        assertEquals(
+                8,
+                asAdmin.list().stream()
+                        .filter(account -> account.identity() != null)
+                        .count());
+        assertTrue(asAuditor.list().stream().allMatch(account -> account.identity() == null));
         assertTrue(node.database().verify((done, total, blocks) -> {}).valid());
     }
 

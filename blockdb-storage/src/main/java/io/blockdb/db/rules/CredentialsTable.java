@@ -185,13 +185,10 @@ public final class CredentialsTable extends SystemTable {
             PrincipalsTable.requireActive(question, set.principal(), set.token());
         } else if (question.operation() instanceof Operation.SetIdentity set) {
             PrincipalsTable.requireActive(question, set.principal());
-            if (question.rules().batchLevel() < IDENTITY_LEVEL) {
-                throw question.refuse(
-                        Reason.LEVEL_CONFLICT,
-                        "single sign-on needs level " + IDENTITY_LEVEL + " of the rules, which is "
-                                + question.rules().batchLevel());
-            }
+            question.requireLevel(IDENTITY_LEVEL, "single sign-on");
         }
+        GroupEntries.requireNoGroup(
+                question, PrincipalsTable.idIn(question.key().key()));
         if (question.salt().length != EntryLeaf.SALT_LENGTH) {
             throw question.refuse(Reason.INVALID, "a credential needs a salt");
         }
@@ -257,6 +254,9 @@ public final class CredentialsTable extends SystemTable {
         ApiToken issued = token == null ? null : history.tokens.get(id + token);
         if (!history.isActive(id) || (token != null && (issued == null || !issued.active()))) {
             return "_credentials: a credential of a principal or token that is not there";
+        }
+        if (history.groups.containsKey(id)) {
+            return "_credentials: a credential of a group";
         }
         return before == null || history.erasures.isErased(before)
                 ? null

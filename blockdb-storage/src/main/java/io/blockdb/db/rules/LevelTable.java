@@ -45,6 +45,8 @@ public final class LevelTable extends SystemTable {
                 level = Math.max(level, RulesTable.LEVEL);
             } else if (definition instanceof Operation.SetIdentity) {
                 level = Math.max(level, CredentialsTable.IDENTITY_LEVEL);
+            } else if (definition instanceof Operation.SetGroup) {
+                level = Math.max(level, GroupEntries.LEVEL);
             }
         }
         return level;

@@ -25,7 +25,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _principals}: principals and their API tokens. The fields are written in this order:
+ * {@code _principals}: principals, their API tokens, and {@linkplain GroupEntries groups}. The fields are written in this order:
  *
  * <pre>
  *   ID              {"name":"ada","state":"active","grants":[{"role":"writer","table":"invoices"},{"role":"auditor"}]}
@@ -79,7 +79,7 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     /** The id of the token in a key, or null if the key is not a token's. */
-    static @Nullable String tokenOf(byte[] key) {
+    public static @Nullable String tokenOf(byte[] key) {
         String rest = afterId(key);
         String id = rest != null && rest.startsWith(TOKEN) ? rest.substring(TOKEN.length()) : "";
         return Principal.isId(id) ? id : null;
@@ -192,7 +192,7 @@ public final class PrincipalsTable extends SystemTable {
         }
     }
 
-    private static CorruptionException malformed(Exception cause) {
+    static CorruptionException malformed(Exception cause) {
         return new CorruptionException("_principals", 0, 0, "an entry does not parse: " + cause.getMessage(), cause);
     }
 
@@ -200,6 +200,8 @@ public final class PrincipalsTable extends SystemTable {
     static void requireParsable(byte[] key, byte[] value) throws CorruptionException {
         if (isPrincipal(key)) {
             principal(key, value);
+        } else if (GroupEntries.idIn(key) != null) {
+            GroupEntries.group(value);
         } else {
             token(key, value);
         }
@@ -209,6 +211,9 @@ public final class PrincipalsTable extends SystemTable {
 
     @Override
     byte @Nullable [] keyOf(Operation operation) {
+        if (operation instanceof Operation.AddIfUnchanged guarded) {
+            return keyOf(guarded.add());
+        }
         if (operation instanceof Operation.AddPrincipal add) {
             return principalKey(add.principal().id());
         }
@@ -221,17 +226,26 @@ public final class PrincipalsTable extends SystemTable {
         if (operation instanceof Operation.AddToken add) {
             return tokenKey(add.token().principal(), add.token().id());
         }
+        if (operation instanceof Operation.SetGroup set) {
+            return GroupEntries.key(set.principal());
+        }
         return operation instanceof Operation.RevokeToken revoke ? tokenKey(revoke.principal(), revoke.token()) : null;
     }
 
     @Override
     byte @Nullable [] valueOf(SystemOperation question) throws IOException {
         Operation operation = question.operation();
+        if (operation instanceof Operation.AddIfUnchanged guarded) {
+            return value(guarded.add().principal());
+        }
         if (operation instanceof Operation.AddPrincipal add) {
             return value(add.principal());
         }
         if (operation instanceof Operation.AddToken add) {
             return value(add.token());
+        }
+        if (operation instanceof Operation.SetGroup set) {
+            return GroupEntries.value(set.group());
         }
         byte[] key = question.key().key();
         byte[] before = question.value(SystemTables.PRINCIPALS, key);
@@ -247,7 +261,7 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     /** The current state of a principal, or null if there never was one with this id. */
-    private static @Nullable Principal find(SystemOperation question, String id) throws IOException {
+    static @Nullable Principal find(SystemOperation question, String id) throws IOException {
         byte[] key = principalKey(id);
         byte[] value = question.value(SystemTables.PRINCIPALS, key);
         return value == null ? null : principal(key, value);
@@ -284,12 +298,26 @@ public final class PrincipalsTable extends SystemTable {
     @Override
     Finding decide(SystemOperation question) throws IOException {
         Operation operation = question.operation();
+        if (operation instanceof Operation.AddIfUnchanged guarded) {
+            question.requireLevel(GroupEntries.LEVEL, "a first login");
+            if (question.current() == null) {
+                requireUnchanged(question, guarded.entries());
+            }
+            return add(
+                    question,
+                    value(guarded.add().principal()),
+                    guarded.add().principal().name());
+        }
         if (operation instanceof Operation.AddPrincipal add) {
             return add(question, value(add.principal()), add.principal().name());
         }
         if (operation instanceof Operation.AddToken add) {
             requireActive(question, add.token().principal());
+            GroupEntries.requireNoGroup(question, add.token().principal());
             return add(question, value(add.token()), null);
+        }
+        if (operation instanceof Operation.SetGroup set) {
+            return GroupEntries.decide(question, set);
         }
         if (operation instanceof Operation.ChangeGrants change) {
             Principal before = requireActive(question, change.principal());
@@ -316,14 +344,31 @@ public final class PrincipalsTable extends SystemTable {
         throw question.refuse(Reason.PRINCIPAL_CONFLICT, "this id was used before (see _principals); use another one");
     }
 
-    private static void requireFree(SystemOperation question, String name) throws IOException {
-        Set<DecisionView.TableKey> keys = question.rules().view().keys(SystemTables.PRINCIPALS, new byte[0]);
+    /** The keys with a prefix, and all that the batch has added. */
+    static Set<DecisionView.TableKey> keys(SystemOperation question, byte[] prefix) throws IOException {
+        Set<DecisionView.TableKey> keys = question.rules().view().keys(SystemTables.PRINCIPALS, prefix);
         for (Planned entry : question.added()) {
             if (entry.table().equals(SystemTables.PRINCIPALS)) {
                 keys.add(new DecisionView.TableKey(entry.table(), entry.key()));
             }
         }
-        for (DecisionView.TableKey other : keys) {
+        return keys;
+    }
+
+    /** @throws RefusedException if an earlier batch has added or changed a principal after so many entries */
+    private static void requireUnchanged(SystemOperation question, long entries) throws IOException {
+        for (DecisionView.TableKey key : keys(question, new byte[0])) {
+            DecisionView.CurrentEntry entry =
+                    isPrincipal(key.key()) ? question.rules().view().current(key.table(), key.key()) : null;
+            if (entry != null && entry.sequence() >= entries) {
+                throw question.refuse(
+                        Reason.CREDENTIAL_CHANGED, "another principal was changed concurrently; try again");
+            }
+        }
+    }
+
+    private static void requireFree(SystemOperation question, String name) throws IOException {
+        for (DecisionView.TableKey other : keys(question, new byte[0])) {
             byte[] value = isPrincipal(other.key()) ? question.value(SystemTables.PRINCIPALS, other.key()) : null;
             Principal principal = value == null ? null : principal(other.key(), value);
             if (principal != null && principal.active() && principal.name().equals(name)) {
@@ -379,9 +424,12 @@ public final class PrincipalsTable extends SystemTable {
         if (value == null) {
             return null;
         }
+        String group = GroupEntries.idIn(leaf.key());
         String problem = isPrincipal(leaf.key())
                 ? check(principal(leaf.key(), value), history)
-                : check(token(leaf.key(), value), history);
+                : group != null
+                        ? GroupEntries.check(group, GroupEntries.group(value), history)
+                        : check(token(leaf.key(), value), history);
         return problem == null || !history.isWhole ? null : "_principals: " + problem;
     }
 

@@ -79,6 +79,15 @@ record SystemOperation(
         }
     }
 
+    /** @throws RefusedException if the rules have not reached a level */
+    void requireLevel(int level, String what) {
+        if (rules.batchLevel() < level) {
+            throw refuse(
+                    Reason.LEVEL_CONFLICT,
+                    what + " needs level " + level + " of the rules, which is " + rules.batchLevel());
+        }
+    }
+
     /** The result for an operation that adds an entry. Only credentials have a salt. */
     Finding adds(byte[] value) {
         return new Finding.Adds(new Planned(

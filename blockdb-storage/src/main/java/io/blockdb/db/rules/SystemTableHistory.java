@@ -1,6 +1,7 @@
 package io.blockdb.db.rules;
 
 import io.blockdb.access.ApiToken;
+import io.blockdb.access.Group;
 import io.blockdb.access.Principal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
@@ -56,6 +57,9 @@ public final class SystemTableHistory {
 
     /** Tokens, keyed by the principal's id followed by their own. */
     final Map<String, ApiToken> tokens = new HashMap<>();
+
+    /** The principals that are groups, by their ids. */
+    final Map<String, Group> groups = new HashMap<>();
 
     /** For each principal, its credentials with their newest sequence. */
     final Map<String, Map<String, Long>> credentials = new HashMap<>();

@@ -1,7 +1,9 @@
 package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.access.Account;
 import io.blockdb.access.Grant;
+import io.blockdb.access.Group;
 import io.blockdb.access.Identity;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
@@ -18,6 +20,7 @@ import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.security.GuardedPrincipals;
 import io.blockdb.server.security.OidcProvider;
@@ -25,7 +28,9 @@ import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,33 +121,43 @@ record AuthResource(CallerAuthenticator gate, ServerConfig config) {
     }
 
     private void whoami(Context ctx) {
-        Principal principal = HttpArguments.guard(ctx).caller().principal();
+        Caller caller = HttpArguments.guard(ctx).caller();
+        Principal principal = caller.principal();
         HttpReplies.success(ctx, json -> {
             json.writeBooleanField("auth_enabled", gate.enabled());
             json.writeBooleanField("authenticated", principal != null);
             json.writeStringField("principal", principal == null ? null : principal.id());
             json.writeStringField("name", principal == null ? null : principal.name());
-            grants(json, principal == null ? List.of() : principal.grants());
+            grants(json, caller.grants());
         });
     }
 
     private void list(Context ctx) throws IOException {
-        List<Principal> principals = HttpArguments.guard(ctx).principals().list();
+        List<Account> accounts = HttpArguments.guard(ctx).principals().list();
         HttpReplies.success(ctx, json -> {
             json.writeArrayFieldStart("principals");
-            for (Principal principal : principals) {
-                principal(json, principal);
+            for (Account account : accounts) {
+                principal(json, account);
             }
             json.writeEndArray();
         });
     }
 
-    private static void principal(JsonGenerator json, Principal principal) throws IOException {
+    private static void principal(JsonGenerator json, Account account) throws IOException {
+        Principal principal = account.principal();
         json.writeStartObject();
         json.writeStringField("id", principal.id());
         json.writeStringField("name", principal.name());
         json.writeStringField("state", principal.active() ? "active" : "removed");
         grants(json, principal.grants());
+        if (account.identity() != null) {
+            json.writeStringField("issuer", account.identity().issuer());
+            json.writeStringField("subject", account.identity().subject());
+        } else if (account.group() != null) {
+            json.writeStringField("issuer", account.group().issuer());
+            json.writeStringField("claim", account.group().claim());
+            json.writeStringField("group", account.group().value());
+        }
         json.writeEndObject();
     }
 
@@ -161,32 +176,45 @@ record AuthResource(CallerAuthenticator gate, ServerConfig config) {
 
     private void add(Context ctx) throws IOException {
         checkEnabled(gate);
-        JsonBody body = HttpArguments.body(ctx, "name", "role", "table", "password", "subject", "issuer");
+        JsonBody body =
+                HttpArguments.body(ctx, "name", "role", "table", "password", "subject", "issuer", "group", "claim");
         String name = body.requiredText("name");
         String role = body.text("role");
         List<Grant> grants = role == null ? List.of() : List.of(grant(role, body.text("table")));
         if (role == null && body.text("table") != null) {
             throw HttpProblem.invalid("table needs a role: it limits the role to that table");
         }
+        if (Stream.of("password", "subject", "group")
+                        .filter(field -> body.text(field) != null)
+                        .count()
+                > 1) {
+            throw HttpProblem.invalid("give only one of a password, a subject and a group");
+        }
         GuardedPrincipals principals = HttpArguments.guard(ctx).principals();
-        Principal added = body.text("subject") == null && body.text("issuer") == null
-                ? principals.add(name, grants, body.text("password"))
-                : principals.addSignOn(identity(name, body), grants);
+        Account added;
+        if (body.text("group") != null || body.text("claim") != null) {
+            Group group = new Group(
+                    issuer(body),
+                    Objects.requireNonNullElse(body.text("claim"), Group.USUAL_CLAIM),
+                    body.requiredText("group"));
+            added = new Account(principals.addGroup(name, group, grants), null, group);
+        } else if (body.text("subject") != null || body.text("issuer") != null) {
+            Identity identity = new Identity(issuer(body), body.requiredText("subject"), name);
+            added = new Account(principals.addSignOn(identity, grants), identity, null);
+        } else {
+            added = new Account(principals.add(name, grants, body.text("password")), null, null);
+        }
         HttpReplies.success(ctx.status(201), json -> {
             json.writeFieldName("principal");
             principal(json, added);
         });
     }
 
-    private Identity identity(String name, JsonBody body) {
-        if (body.text("password") != null) {
-            throw HttpProblem.invalid("give a password or a subject, not both");
-        }
-        String issuer = Optional.ofNullable(body.text("issuer"))
+    private String issuer(JsonBody body) {
+        return Optional.ofNullable(body.text("issuer"))
                 .or(() -> config.get(OidcSettings.ISSUER))
                 .orElseThrow(
                         () -> HttpProblem.invalid("this server has no auth.oidc.issuer: set it, or name the issuer"));
-        return new Identity(issuer, body.requiredText("subject"), name);
     }
 
     private static Grant grant(String role, @Nullable String table) {
@@ -220,7 +248,7 @@ record AuthResource(CallerAuthenticator gate, ServerConfig config) {
         HttpReplies.success(ctx, json -> {
             if (changed.after() != null) {
                 json.writeFieldName("principal");
-                principal(json, changed.after());
+                principal(json, new Account(changed.after(), null, null));
             }
             EntryJson.commit(json, changed.commit());
         });

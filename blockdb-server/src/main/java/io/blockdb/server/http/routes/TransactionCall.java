@@ -8,6 +8,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,7 +66,7 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
      *
      * @param source the client's address; {@code member} if an older release has passed the call on
      */
-    record ForwardedCall(String principal, String source, TransactionCall call) {}
+    record ForwardedCall(String principal, List<String> groups, String source, TransactionCall call) {}
 
     /** @param source the client's address; null for the form that an older release can read */
     byte[] encode(Caller caller, @Nullable String source) {
@@ -73,6 +74,7 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
             if (source != null) {
                 out.writeUTF(WITH_CLIENT);
                 out.writeUTF(source);
+                out.writeUTF(String.join(",", caller.groups()));
             }
             out.writeUTF(caller.id());
             out.writeUTF(action.name());
@@ -86,8 +88,10 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
         String principal = in.readUTF();
         String source = "member";
+        String groups = "";
         if (principal.equals(WITH_CLIENT)) {
             source = in.readUTF();
+            groups = in.readUTF();
             principal = in.readUTF();
         }
         String action = in.readUTF();
@@ -95,7 +99,11 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
             Action known = Action.valueOf(action);
             String id = in.readUTF();
             String request = in.readUTF();
-            return new ForwardedCall(principal, source, new TransactionCall(known, id, in.readAllBytes(), request));
+            return new ForwardedCall(
+                    principal,
+                    groups.isEmpty() ? List.of() : List.of(groups.split(",", -1)),
+                    source,
+                    new TransactionCall(known, id, in.readAllBytes(), request));
         } catch (IllegalArgumentException e) {
             throw new IOException("this member does not know the request " + action + ": update it", e);
         }

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * Transactions over several requests. In a cluster the leader has new transactions, because its locks are the ones that
@@ -133,11 +134,10 @@ final class TransactionResource {
             TransactionCall call = sent.call();
             RequestMetadata facts =
                     new RequestMetadata(call.request(), "POST", path(call.id(), call.action()), sent.source(), null);
-            AccessGuard guard = authenticator.guard(
-                    facts,
-                    authenticator.forwardedCaller(sent.principal()),
-                    calls.transactions().threads());
-            return calls.answer(guard, call)
+            Executor threads = calls.transactions().threads();
+            return authenticator
+                    .forwardedCaller(sent.principal(), sent.groups(), threads)
+                    .thenCompose(caller -> calls.answer(authenticator.guard(facts, caller, threads), call))
                     .exceptionally(failure -> refusal(facts, sent.principal(), failure))
                     .thenApply(Answer::encode);
         });

@@ -10,7 +10,7 @@ import { visible } from "./text.js";
  * @typedef {import("./admin.js").Form} Form
  * @typedef {import("./page.js").Page} Page
  * @typedef {import("./server.js").Grant} Grant
- * @typedef {{id: string, name: string, state: string, grants: Grant[]}} Principal
+ * @typedef {{id: string, name: string, state: string, grants: Grant[], subject?: string, claim?: string, group?: string}} Principal
  * @typedef {{token_id: string, principal: string, label: string, expires_at: number, state: string}} Token
  * @typedef {{passwords: boolean, oidc?: object}} LoginMethods
  */
@@ -39,12 +39,16 @@ const adminWarning = (field) =>
 const passwordField = (label, required) =>
   html`<label>${label} <input name="password" type="password" minlength="8" autocomplete="new-password" ?required=${required} /></label>`;
 
+const signOnFields = html`<label>Subject, for single sign-on <input name="subject" spellcheck="false" /></label>
+  <label>Or a group, as tokens name it <input name="group" spellcheck="false" /></label>
+  <label>The claim that lists the groups <input name="claim" placeholder="groups" spellcheck="false" /></label>`;
+
 /** @type {(page: Page, tables: string[], methods: LoginMethods) => Form} */
 const principalForm = (page, tables, { passwords, oidc }) => ({
   title: "Add a principal",
   verb: "Add the principal",
   content: html`<label>Name <input name="name" required autocapitalize="none" spellcheck="false" /></label>
-    ${oidc ? html`<label>Subject, for single sign-on <input name="subject" spellcheck="false" /></label>` : ""}
+    ${oidc ? signOnFields : ""}
     ${passwords ? passwordField("Password, if it needs one", false) : ""} ${grantFields(tables)}`,
   warnings: (field) => [
     !field("subject") &&
@@ -57,14 +61,26 @@ const principalForm = (page, tables, { passwords, oidc }) => ({
       body: {
         name: field("name"),
         subject: field("subject") || undefined,
+        group: field("group") || undefined,
+        claim: field("claim") || undefined,
         password: field("password") || undefined,
         ...grantIn(field),
       },
     }),
 });
 
+/**
+ * The name of a principal, and what tells it from others of single sign-on.
+ *
+ * @param {Principal} principal
+ */
+const fullName = ({ name, subject, claim, group }) =>
+  group ? `${name} (${claim}: ${group})` : subject ? `${name} (subject ${subject})` : name;
+
 /** @type {(page: Page, principal: Principal, tables: string[]) => unknown[]} */
-function principalRow(page, { id, name, grants }, tables) {
+function principalRow(page, principal, tables) {
+  const { id, grants, group } = principal;
+  const name = fullName(principal);
   const [path, who] = [`auth/principals/${id}`, visible(name)];
   const own = id === page.user.who.principal && "This is your own account. You may lock yourself out of these pages.";
   const chips = grants.map(({ role, table }) => {
@@ -107,7 +123,9 @@ function principalRow(page, { id, name, grants }, tables) {
       send: () => change(page, path, { method: "DELETE" }),
     },
   };
-  const buttons = Object.entries(forms).map(([label, form]) => formButton(page, form, label));
+  const buttons = Object.entries(forms)
+    .filter(([label]) => !(group && label === "Password"))
+    .map(([label, form]) => formButton(page, form, label));
   return [stored(name), html`<code>${id}</code>`, html`<div class="row">${chips}</div>`, buttons];
 }
 
@@ -177,7 +195,7 @@ export async function open(page) {
   const active = principals
     .filter(({ state }) => state === "active")
     .sort((one, other) => one.name.localeCompare(other.name));
-  const names = new Map(active.map(({ id, name }) => [id, name]));
+  const names = new Map(active.filter(({ group }) => !group).map((principal) => [principal.id, fullName(principal)]));
   const principalRows = active.map((principal) => principalRow(page, principal, tables));
   const tokenRows = active.flatMap(({ id, name }) =>
     tokens

@@ -4,7 +4,7 @@ import io.blockdb.base.Hash;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.raft.calls.MemberChannels;
-import io.blockdb.raft.generations.ClientWrites;
+import io.blockdb.raft.generations.FoundWrites;
 import io.blockdb.raft.generations.GenerationArbiter;
 import io.blockdb.raft.generations.GenerationReport;
 import io.blockdb.raft.log.Generation;
@@ -47,10 +47,10 @@ final class GenerationSurvey {
             });
         }
 
-        ClientWrites writesFrom(long height) throws IOException {
-            return height < blocks && BlockTransfer.find(channel, height, ClientWrites::areIn) != null
-                    ? ClientWrites.SOME
-                    : ClientWrites.NONE;
+        FoundWrites writesFrom(long height) throws IOException {
+            return height < blocks && BlockTransfer.find(channel, height, FoundWrites::areIn) != null
+                    ? FoundWrites.SOME
+                    : FoundWrites.NONE;
         }
     }
 
@@ -82,8 +82,8 @@ final class GenerationSurvey {
         // A write counts as one from before the recovery only if no difference of the clocks can explain its time.
         long doubt =
                 Math.abs(clockOffsetMillis) + host.config.times().maxClockSkew().toMillis();
-        ClientWrites ofOlder = ClientWrites.NONE;
-        ClientWrites ofNewer = ClientWrites.NONE;
+        FoundWrites ofOlder = FoundWrites.NONE;
+        FoundWrites ofNewer = FoundWrites.NONE;
         for (int shard = 0; shard < host.settings.shards(); shard++) {
             Leader before = leader(Math.min(own.generation(), other), shard);
             Leader after = leader(newer, shard);
@@ -97,9 +97,9 @@ final class GenerationSurvey {
             } else if (shard == 0) {
                 throw new IOException("one of them has no leader now");
             } else {
-                ofOlder = ofOlder.and(ClientWrites.UNKNOWN);
-                ofNewer = ofNewer.and(ClientWrites.UNKNOWN)
-                        .and(after == null ? ClientWrites.UNKNOWN : after.writesFrom(after.heightAt(newer)));
+                ofOlder = ofOlder.and(FoundWrites.UNKNOWN);
+                ofNewer = ofNewer.and(FoundWrites.UNKNOWN)
+                        .and(after == null ? FoundWrites.UNKNOWN : after.writesFrom(after.heightAt(newer)));
             }
         }
         arbiter.judge(other, ofOlder, ofNewer, !own.verdict(other).serves());

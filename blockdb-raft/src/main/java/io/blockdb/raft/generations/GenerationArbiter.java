@@ -81,14 +81,14 @@ public final class GenerationArbiter {
      * @param newer what the newer one has written after the fork
      * @param paused whether the leaders of this generation had paused before the comparison
      */
-    public synchronized void judge(long other, ClientWrites older, ClientWrites newer, boolean paused) {
+    public synchronized void judge(long other, FoundWrites older, FoundWrites newer, boolean paused) {
         Rival rival = rivals.get(other);
-        if (rival == null || newer == ClientWrites.UNKNOWN) {
+        if (rival == null || newer == FoundWrites.UNKNOWN) {
             return;
         }
-        boolean olderStops = newer == ClientWrites.SOME;
-        boolean certain = !olderStops || older == ClientWrites.NONE;
-        if (olderStops && older == ClientWrites.SOME) {
+        boolean olderStops = newer == FoundWrites.SOME;
+        boolean certain = !olderStops || older == FoundWrites.NONE;
+        if (olderStops && older == FoundWrites.SOME) {
             merge(rival.with(GenerationVerdict.DISPUTED));
         } else if (olderStops == (generation < other)) {
             merge(rival.with(certain && paused ? GenerationVerdict.LOST : GenerationVerdict.REPLACED));

@@ -1,7 +1,7 @@
 package io.blockdb.raft.generations;
 
-import static io.blockdb.raft.generations.ClientWrites.NONE;
-import static io.blockdb.raft.generations.ClientWrites.SOME;
+import static io.blockdb.raft.generations.FoundWrites.NONE;
+import static io.blockdb.raft.generations.FoundWrites.SOME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -43,7 +43,7 @@ class GenerationArbiterTest {
     }
 
     /** Both sides compare the ledgers, and then meet. */
-    private void compare(ClientWrites ofOlder, ClientWrites ofNewer) {
+    private void compare(FoundWrites ofOlder, FoundWrites ofNewer) {
         older.judge(NEW, ofOlder, ofNewer, older.obstacle() != null);
         newer.judge(OLD, ofOlder, ofNewer, newer.obstacle() != null);
         meet(older, newer);
@@ -69,7 +69,7 @@ class GenerationArbiterTest {
         "UNKNOWN, UNKNOWN, OPEN OPEN, OPEN OPEN",
         "SOME, UNKNOWN, OPEN OPEN, OPEN OPEN"
     })
-    void theLedgersDecide(ClientWrites ofOlder, ClientWrites ofNewer, String atFirst, String atLast) {
+    void theLedgersDecide(FoundWrites ofOlder, FoundWrites ofNewer, String atFirst, String atLast) {
         compare(ofOlder, ofNewer);
         assertVerdicts(atFirst, older, newer);
         for (int i = 0; i < GenerationArbiter.WINS_TO_TELL; i++) {
@@ -124,8 +124,7 @@ class GenerationArbiterTest {
 
     @ParameterizedTest
     @CsvSource({"SOME", "UNKNOWN"})
-    void theOperatorChoosesOnOneMemberOfASideThatHasPaused(ClientWrites ofOlder, @TempDir Path raft)
-            throws IOException {
+    void theOperatorChoosesOnOneMemberOfASideThatHasPaused(FoundWrites ofOlder, @TempDir Path raft) throws IOException {
         compare(ofOlder, SOME);
         new GenerationFile(OLD, older.report(0).rivals()).write(raft);
         GenerationFile choice = Objects.requireNonNull(GenerationFile.read(raft).chosen());

@@ -59,7 +59,8 @@ public final class ClusterSettings {
                             text -> Peer.parseWithOrWithoutId(text).isPresent())),
                     "")
             .flag("--join")
-            .help("A member of a running cluster that this node is to join, as \"host:port\". \"\": none.");
+            .help(
+                    "A member of a running cluster that this node is to join, as in peers; the id may be left out. \"\": none.");
     public static final Setting<Integer> RAFT_PORT = TABLE.declare("raft_port", TCP_PORT, "0")
             .flag("--raft-port")
             .help("Port for the peers; 0: server.port + 1000.");

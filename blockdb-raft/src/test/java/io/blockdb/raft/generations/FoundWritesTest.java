@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What counts as a client's write when two generations are compared. */
-class ClientWritesTest {
+class FoundWritesTest {
     private static final TableName TABLE = TableName.of("t");
     private static final byte[] KEY = "key".getBytes(UTF_8);
 
@@ -32,7 +32,7 @@ class ClientWritesTest {
         long first = read;
         try (LedgerCursor blocks = db.engine().blocksFrom(read)) {
             for (LedgerBlock block; (block = blocks.next()) != null; read++) {
-                found |= ClientWrites.areIn(block);
+                found |= FoundWrites.areIn(block);
             }
         }
         assertEquals(ofClient + " true", found + " " + (read > first));

@@ -8,7 +8,7 @@ import io.blockdb.proof.EntryLeaf;
 import java.util.Set;
 
 /** Whether a part of a ledger has a write of a client. What the members write by themselves does not count. */
-public enum ClientWrites {
+public enum FoundWrites {
     NONE,
     /** None was found, but a shard has no majority that could tell. */
     UNKNOWN,
@@ -31,7 +31,7 @@ public enum ClientWrites {
     }
 
     /** What two parts have together. */
-    public ClientWrites and(ClientWrites other) {
+    public FoundWrites and(FoundWrites other) {
         return compareTo(other) >= 0 ? this : other;
     }
 }

@@ -188,6 +188,8 @@ class AuditTest {
                     remote.run("put", each, "v").done();
                 }
                 key = remote.run("key").out();
+                remote.set("HOME", temp.toString());
+                cli.set("HOME", temp.toString());
                 Result result =
                         await(() -> remote.run("audit", "--key", key, "--stamp-ca", root), each -> each.exit() == 0);
                 assertEquals(

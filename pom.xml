@@ -73,6 +73,8 @@
     <h2-mvstore.version>2.4.240</h2-mvstore.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.22.4</jackson.version>
+    <!-- The oldest one that the libraries work with, that of Spring Boot 3.2. -->
+    <jackson.oldest.version>2.15.4</jackson.oldest.version>
     <javalin.version>7.2.3</javalin.version>
     <jedis.version>8.0.2</jedis.version>
     <jetty.version>12.1.15</jetty.version>

@@ -131,7 +131,35 @@
             <blockdb.distribution>${blockdb.distribution}/blockdb</blockdb.distribution>
             <blockdb.release>${blockdb.release}</blockdb.release>
           </systemPropertyVariables>
+          <environmentVariables>
+            <BLOCKDB_HOME>${blockdb.distribution}/blockdb</BLOCKDB_HOME>
+          </environmentVariables>
         </configuration>
+      </plugin>
+      <!-- LibrariesIT runs a program with this jar. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>oldest-jackson</id>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <phase>generate-test-resources</phase>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>com.fasterxml.jackson.core</groupId>
+                  <artifactId>jackson-core</artifactId>
+                  <version>${jackson.oldest.version}</version>
+                  <destFileName>oldest-jackson.jar</destFileName>
+                </artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <!-- Writes the manual pages from the help texts of the commands. -->
       <plugin>

@@ -168,6 +168,7 @@
         <directory>../clients/js/src</directory>
         <excludes>
           <exclude>node.js</exclude>
+          <exclude>testing.js</exclude>
           <exclude>types.ts</exclude>
         </excludes>
       </resource>

@@ -13,3 +13,4 @@ import "./proved.js";
 import "./verified.js";
 import "./diff.js";
 import "./file-digest.js";
+import "./testing.js";

@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.Libraries;
 import io.blockdb.client.wire.HttpSocket;
 import io.blockdb.client.wire.SocketPool;
 import io.blockdb.proof.Keyring;
@@ -36,6 +37,8 @@ public final class BlockDbClientBuilder {
     private ClientClock timing = ClientClock.SYSTEM;
 
     BlockDbClientBuilder(List<String> urls) {
+        Libraries.require("java.net.http.HttpClient", "the JDK's HTTP client", "java.net.http");
+        Libraries.requireJackson();
         if (urls.isEmpty()) {
             throw new IllegalArgumentException("a client needs the address of a server, such as http://127.0.0.1:8080");
         }

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Libraries;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.LedgerOptions;
 import io.blockdb.proof.KeyHolder;
@@ -19,6 +20,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Options implements Cloneable {
+    static {
+        Libraries.require("org.slf4j.Logger", "slf4j-api", "org.slf4j");
+        Libraries.requireJackson();
+    }
+
     private static final Options DEFAULTS = new Options();
     private static final long CHECKPOINT_INTERVAL_MILLIS_MAX = 365L * 24 * 60 * 60 * 1000;
 

@@ -135,15 +135,16 @@ final class VaultHttpClient {
     /** Empty if the text is no JSON. */
     private static Map<String, String> values(byte[] json) {
         JsonFactory factory = JsonFactory.builder()
-                .streamReadConstraints(StreamReadConstraints.builder()
-                        .maxNestingDepth(8)
-                        .maxNameLength(100)
-                        .maxTokenCount(100_000)
-                        .build())
+                .streamReadConstraints(
+                        StreamReadConstraints.builder().maxNestingDepth(8).build())
                 .build();
         Map<String, String> values = new HashMap<>();
         try (JsonParser parser = factory.createParser(json)) {
+            int tokens = 0;
             for (JsonToken next = parser.nextToken(); next != null; next = parser.nextToken()) {
+                if (++tokens > 100_000 || (next == JsonToken.FIELD_NAME && parser.getTextLength() > 100)) {
+                    return Map.of();
+                }
                 if (next.isScalarValue()) {
                     values.put(parser.getParsingContext().pathAsPointer().toString(), parser.getText());
                 }

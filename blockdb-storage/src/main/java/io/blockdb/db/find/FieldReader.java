@@ -4,9 +4,11 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.json.PackageVersion;
 import io.blockdb.base.TimeText;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,6 +31,9 @@ final class FieldReader {
     private static final int EXPONENT_LENGTH_MAX = 9;
     private static final int TOKENS_BETWEEN_REPORTS = 1024;
 
+    /** Jackson limits names from version 2.16 on. */
+    private static final boolean LIMITS_NAMES = PackageVersion.VERSION.getMinorVersion() >= 16;
+
     /**
      * Reads UTF-8 without looking for another encoding, which would take a fifth of the time. Unique indexes decide by
      * what it reads. So the limits are not the defaults, which a program can change, and collisions in the table of
@@ -38,11 +43,7 @@ final class FieldReader {
             .disable(JsonFactory.Feature.CHARSET_DETECTION)
             .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
             .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
-            .streamReadConstraints(StreamReadConstraints.builder()
-                    .maxNestingDepth(DEPTH_MAX)
-                    .maxNumberLength(NUMBER_LENGTH_MAX)
-                    .maxNameLength(NAME_LENGTH_MAX)
-                    .build())
+            .streamReadConstraints(limits())
             .build();
 
     /** A factory keeps the names that its parsers have read. So a new one replaces it after this number of bytes. */
@@ -174,7 +175,27 @@ final class FieldReader {
         }
     }
 
+    private static StreamReadConstraints limits() {
+        StreamReadConstraints.Builder limits =
+                StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).maxNumberLength(NUMBER_LENGTH_MAX);
+        return (LIMITS_NAMES ? limits.maxNameLength(NAME_LENGTH_MAX) : limits).build();
+    }
+
+    private static void checkNames(byte[] value) throws IOException {
+        try (JsonParser json = JSON.copy().createParser(value)) {
+            for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
+                if (token == JsonToken.FIELD_NAME
+                        && json.currentName().getBytes(StandardCharsets.UTF_8).length > NAME_LENGTH_MAX) {
+                    throw new IOException("a name has more than " + NAME_LENGTH_MAX + " bytes");
+                }
+            }
+        }
+    }
+
     static JsonParser parser(byte[] value) throws IOException {
+        if (!LIMITS_NAMES && value.length > NAME_LENGTH_MAX) {
+            checkNames(value);
+        }
         JsonFactory used = factory;
         if (BYTES_READ.addAndGet(value.length) > BYTES_OF_FACTORY) {
             BYTES_READ.set(0);

@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { BlockDb } from "blockdb";
+import { startServer } from "blockdb/testing";
+
+/** The variable is set only while the server is started, because other tests share this process. */
+function startWith(t: TestContext, name: string, value: string) {
+  const before = process.env;
+  process.env = { BLOCKDB_JAVA_OPTS: "-XX:TieredStopAtLevel=1", BLOCKDB_CDS: "use", ...before, [name]: value };
+  try {
+    return startServer(t);
+  } finally {
+    process.env = before;
+  }
+}
+
+describe("a server for a test", { timeout: 120_000 }, () => {
+  test("is empty, has no settings of the machine, and ends with its test", async (t) => {
+    let address = "";
+    await t.test("the application's test", async (inner) => {
+      const { db, url } = await startWith(inner, "BLOCKDB_AUTH_ENABLED", "true");
+      assert.equal(await db.get("key"), undefined);
+      await db.put("key", "value");
+      address = url;
+    });
+    await assert.rejects(new BlockDb(address, { retryFor: 0 }).get("key"), { name: /Unreachable|Connect/ });
+  });
+
+  test("says why it does not start", async (t) => {
+    await assert.rejects(startWith(t, "BLOCKDB_HOME", "nowhere"), /did not start: .*ENOENT/);
+    await assert.rejects(startWith(t, "BLOCKDB_JAVA_OPTS", "-XX:+NoSuchOption"), /did not start: Unrecognized VM/);
+  });
+});

@@ -1,0 +1,37 @@
+"""The fixtures of the installed package, as an application's tests use them."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+from support import ENVIRONMENT
+
+TESTS = """
+import pytest
+
+@pytest.mark.parametrize("value", ["first", "second"])
+def test_each_has_an_empty_server(blockdb_client, value):
+    assert blockdb_client.get("key") is None
+    blockdb_client.put("key", value)
+"""
+
+
+def run_pytest(directory: Path, **variables: str) -> subprocess.CompletedProcess[str]:
+    (directory / "test_app.py").write_text(TESTS, encoding="utf-8")
+    (directory / "tmp").mkdir()
+    environment = {**os.environ, **ENVIRONMENT, "TMPDIR": str(directory / "tmp"), **variables}
+    command = [sys.executable, "-m", "pytest", "-s", "-p", "no:cacheprovider"]
+    return subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, check=False)
+
+
+def test_each_test_gets_an_empty_server_without_the_settings_of_the_machine(tmp_path: Path) -> None:
+    done = run_pytest(tmp_path, BLOCKDB_AUTH_ENABLED="true")
+    assert "2 passed" in done.stdout, done.stdout
+    assert list((tmp_path / "tmp").glob("blockdb*")) == []
+
+
+def test_a_server_that_does_not_start_says_why(tmp_path: Path) -> None:
+    done = run_pytest(tmp_path, BLOCKDB_JAVA_OPTS="-XX:+NoSuchOption")
+    assert "did not start: Unrecognized VM option" in done.stdout, done.stdout
+    assert list((tmp_path / "tmp").glob("blockdb*")) == []

@@ -37,9 +37,17 @@ async function* read(db, { call, table, key, at, via, writes }, verdict) {
     });
     return;
   }
-  const options = { table, at: /^\d+$/.test(String(at)) ? Number(at) : at, pageSize: 2, verdict };
+  const moment = /^\d+$/.test(String(at)) ? Number(at) : at;
+  const options = { table, at: moment, pageSize: 2, verdict };
   if (call === "diff") {
-    const changes = db.diff({ ...options, from: options.at, prefix: key, kinds: ["added", "changed", "deleted"] });
+    const changes = db.diff({
+      table,
+      pageSize: 2,
+      verdict,
+      from: moment,
+      prefix: key,
+      kinds: ["added", "changed", "deleted"],
+    });
     for await (const { key, kind, after, baseSequence, events } of changes) {
       const facts = JSON.stringify([kind, baseSequence, events.map((event) => ({ ...event, entry: undefined }))]);
       yield { key: new TextDecoder().decode(key), value: after ? rowOf(after).value : kind, facts };
@@ -54,7 +62,7 @@ async function* read(db, { call, table, key, at, via, writes }, verdict) {
     return;
   }
   try {
-    const entry = await db.get(key, options);
+    const entry = await db.get(key, { table, at: moment, verdict });
     yield* entry ? [rowOf(entry)] : [];
   } catch (error) {
     if (!(error instanceof UnprovedError && error.state === "erased")) {
@@ -82,12 +90,15 @@ async function* write(db, { call, table, writes }, verdict) {
       options,
     );
   } else {
-    done = await db.transact(async (transaction) => {
-      for (const { key, value } of writes) {
-        await (value === null ? transaction.delete(key, { table }) : transaction.put(key, value, { table }));
-      }
-      return transaction;
-    }, options);
+    done = await db.transact(
+      async (transaction) => {
+        for (const { key, value } of writes) {
+          await (value === null ? transaction.delete(key, { table }) : transaction.put(key, value, { table }));
+        }
+        return transaction;
+      },
+      { verdict },
+    );
   }
   for (const { key, sequence, height } of done.written ?? []) {
     yield { key: new TextDecoder().decode(key), value: "", facts: `${sequence} ${height}` };

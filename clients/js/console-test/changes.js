@@ -119,6 +119,28 @@ test("the changes show a new expiry, and tell two authors of one name apart", as
   assert.match(await page.locator("[aria-label='Changes']").innerText(), /Valid until/);
 });
 
+test("the pages and the evidence name the end user beside the program", async (t) => {
+  const server = await sharded;
+  const table = "quotes";
+  await server.admin.createTable(table, { policy: "versioned", proved: true });
+  await server.admin.put("a", '{"price":1}', { table, onBehalfOf: "ann", reference: "T-17" });
+  await server.admin.put("b", '{"price":2}', { table, onBehalfOf: "bob" });
+  const ann = /ann, through [a-z]+, reference T-17/;
+  const page = await tab(t, server, server.token);
+  await visit(page, "changes?table=quotes&kind=all");
+  await page.getByLabel("On behalf of").fill("ann");
+  await press(page, "Search");
+  assert.match(await textOf(page), /1 record .*on behalf of ann/);
+  assert.match(await textOf(page), ann);
+  assert.doesNotMatch(await textOf(page), /bob/);
+  for (const address of ["table?table=quotes", "record?table=quotes&key=a"]) {
+    await visit(page, address);
+    assert.match(await textOf(page), ann);
+  }
+  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
+  assert.match(await page.locator("body").innerText(), ann);
+});
+
 test("on plain HTTP, an auditor gets a list without marks, and evidence that checks itself", async (t) => {
   const server = await single;
   const token = await tokenOfNew(server, { name: "remote-auditor", role: "auditor" });

@@ -3,6 +3,7 @@ import { diffTotals, plainDiff } from "./diff.js";
 import { messageOf } from "./errors.js";
 import { fetchEvidence } from "./evidence.js";
 import { Http } from "./http.js";
+import { checked } from "./options.js";
 import { ProvedReads } from "./proved.js";
 import { Reads } from "./reads.js";
 import { Prover } from "./receipts.js";
@@ -39,7 +40,7 @@ export class BlockDb {
    * @param {Options} [options]
    */
   constructor(address, options = {}) {
-    this.#http = new Http([address].flat(), options);
+    this.#http = new Http([address].flat(), checked("BlockDb", options));
     // Keys that are undefined by mistake must not switch the verification off.
     const trust =
       "keys" in options || options.proved || options.threshold || options.checkpoints
@@ -66,8 +67,8 @@ export class BlockDb {
    * @param {PutOptions} [options]
    * @returns {Promise<Commit>}
    */
-  put(key, value, options = {}) {
-    return this.batch([{ ...options, type: "put", key, value }], options);
+  async put(key, value, options = {}) {
+    return this.#writes.batch([{ ...checked("put", options), type: "put", key, value }], options);
   }
 
   /**
@@ -77,8 +78,8 @@ export class BlockDb {
    * @param {WriteOptions & Pick<Condition, "ifSequence">} [options]
    * @returns {Promise<Commit>}
    */
-  delete(key, options = {}) {
-    return this.batch([{ ...options, type: "delete", key }], options);
+  async delete(key, options = {}) {
+    return this.#writes.batch([{ ...checked("delete", options), type: "delete", key }], options);
   }
 
   /**
@@ -88,8 +89,11 @@ export class BlockDb {
    * @param {WriteOptions} [options]
    * @returns {Promise<Commit>}
    */
-  batch(operations, options = {}) {
-    return this.#writes.batch(operations, options);
+  async batch(operations, options = {}) {
+    for (const operation of operations) {
+      checked(operation.type === "delete" ? "a delete of a batch" : "a put of a batch", operation);
+    }
+    return this.#writes.batch(operations, checked("batch", options));
   }
 
   /**
@@ -101,7 +105,8 @@ export class BlockDb {
    * @param {TransactOptions} [options]
    * @returns {Promise<T>}
    */
-  transact(work, options = {}) {
+  async transact(work, options = {}) {
+    checked("transact", options);
     return transact({ http: this.#http, reads: this.#reads, writes: this.#writes }, work, options);
   }
 
@@ -112,7 +117,8 @@ export class BlockDb {
    * @param {Pick<Table, "policy"> & { erasable?: boolean; proved?: boolean } & CallOptions} options
    * @returns {Promise<Table>}
    */
-  createTable(name, options) {
+  async createTable(name, options) {
+    checked("createTable", options);
     return this.#writes.createTable(
       { name, policy: options.policy, erasable: options.erasable ?? false, proved: options.proved },
       options.signal,
@@ -127,7 +133,8 @@ export class BlockDb {
    * @param {CallOptions} [options]
    * @returns {Promise<Table>}
    */
-  setProved(name, proved, options = {}) {
+  async setProved(name, proved, options = {}) {
+    checked("setProved", options);
     return this.#writes.setProved(name, proved, options.signal);
   }
 
@@ -137,7 +144,8 @@ export class BlockDb {
    * @param {CallOptions} [options]
    * @returns {Promise<Table[]>}
    */
-  tables(options = {}) {
+  async tables(options = {}) {
+    checked("tables", options);
     return this.#writes.tables(options.signal);
   }
 
@@ -148,7 +156,8 @@ export class BlockDb {
    * @param {AgedGetOptions} [options]
    * @returns {Promise<Entry | undefined>}
    */
-  get(key, options = {}) {
+  async get(key, options = {}) {
+    checked("get", options);
     return this.#readsFor(options).get(key, options);
   }
 
@@ -159,6 +168,7 @@ export class BlockDb {
    * @returns {AsyncGenerator<Entry, void>}
    */
   scan(options = {}) {
+    checked("scan", options);
     return this.#readsFor(options).scan(options);
   }
 
@@ -169,6 +179,7 @@ export class BlockDb {
    * @returns {AsyncGenerator<Entry, void>}
    */
   find(options) {
+    checked("find", options);
     return this.#reads.find(options);
   }
 
@@ -179,6 +190,7 @@ export class BlockDb {
    * @returns {AsyncGenerator<Group, void>}
    */
   groups(options) {
+    checked("groups", options);
     return this.#reads.groups(options);
   }
 
@@ -189,6 +201,7 @@ export class BlockDb {
    * @returns {AsyncGenerator<RecordChange, void>}
    */
   diff(options = {}) {
+    checked("diff", options);
     return this.#reads.verifies(options)
       ? verifiedDiff(this.#reads, this.#proved, options)
       : plainDiff(this.#http, options);
@@ -201,6 +214,7 @@ export class BlockDb {
    * @returns {Promise<DiffTotals>}
    */
   async diffTotals(options = {}) {
+    checked("diffTotals", options);
     if (this.#reads.verifies(options)) {
       throw new TypeError("no receipt proves a count or a sum: pass verify: false to take the server's word");
     }
@@ -215,6 +229,7 @@ export class BlockDb {
    * @returns {AsyncGenerator<Entry, void>}
    */
   history(key, options = {}) {
+    checked("history", options);
     return this.#readsFor(options).history(key, options);
   }
 
@@ -225,7 +240,8 @@ export class BlockDb {
    * @param {WatchOptions} [options]
    * @returns {Promise<AsyncGenerator<Change, void>>}
    */
-  watch(options = {}) {
+  async watch(options = {}) {
+    checked("watch", options);
     return watch(this.#http, this.#reads, options);
   }
 
@@ -239,6 +255,7 @@ export class BlockDb {
    * @returns {Promise<Entry | undefined>}
    */
   async receipt(key, options = {}) {
+    checked("receipt", options);
     const { table = "default", sequence, witnesses = "", ledgerId } = options;
     // A policy that is undefined by mistake must not switch the demand off.
     const policy =
@@ -258,6 +275,7 @@ export class BlockDb {
    * @returns {Promise<string>}
    */
   async stateProof(options = {}) {
+    checked("stateProof", options);
     if (!this.#proved) {
       throw new TypeError("a proof of state needs a client with the options keys and proved: true");
     }
@@ -272,6 +290,7 @@ export class BlockDb {
    * @returns {Promise<Bundle>}
    */
   async bundle(transactionId, options = {}) {
+    checked("bundle", options);
     const { json, parts } = await new Prover(this.#reads.trust(), options).bundle(transactionId);
     const writes = parts.flatMap(
       ({
@@ -294,6 +313,7 @@ export class BlockDb {
    * @returns {Promise<EvidenceFile>}
    */
   async evidenceFile(options = {}) {
+    checked("evidence", options);
     return fetchEvidence(this.#reads.trust(), options);
   }
 
@@ -314,6 +334,7 @@ export class BlockDb {
    * @returns {Promise<Checkpoint[]>}
    */
   async checkpoints(options = {}) {
+    checked("checkpoints", options);
     const ledgers = await this.#reads.trust().ledgers(options.signal);
     const newest = await Promise.all(ledgers.map((ledger) => ledger.newest(options.signal)));
     return newest.map(({ size, note }, shard) => ({ ledgerId: ledgers[shard].id, size, note }));
@@ -325,10 +346,11 @@ export class BlockDb {
    *
    * @template [T=unknown]
    * @param {string} path below /api/v1/, such as "ledger/blocks", or from the root, such as "/health"
-   * @param {RequestOptions & { number?: (literal: string) => unknown }} [options] `number` is as in `Entry.json`; default: `Number`
+   * @param {RequestOptions & { number?: (literal: string) => unknown }} [given] `number` is as in `Entry.json`; default: `Number`
    * @returns {Promise<T>}
    */
-  request(path, { number = Number, ...options } = {}) {
+  async request(path, given = {}) {
+    const { number = Number, ...options } = checked("request", given);
     return this.#http.send(callOf(path, options), (text) => /** @type {T} */ (parseJson(text, number)));
   }
 
@@ -339,7 +361,8 @@ export class BlockDb {
    * @param {RequestOptions} [options]
    * @returns {Promise<string>}
    */
-  requestText(path, options = {}) {
+  async requestText(path, options = {}) {
+    checked("requestText", options);
     return this.#http.send(callOf(path, { ...options, headers: { Accept: "*/*", ...options.headers } }), String);
   }
 }

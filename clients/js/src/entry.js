@@ -35,7 +35,7 @@ export class Entry {
   height;
   /** @readonly @type {number | undefined} */
   timestamp;
-  /** @readonly @type {string | undefined} */
+  /** `parseAuthor` finds the end user in it. @readonly @type {string | undefined} */
   author;
   /**
    * Of a verified entry: why it has a value or none. "erased" is proved by the ledger. "withheld" means that the server gives

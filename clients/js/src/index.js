@@ -14,9 +14,11 @@ export { FileDigest } from "./file-digest.js";
 export { search } from "./find/search.js";
 export { quote } from "./reads.js";
 export { Verdict } from "./verdict.js";
+export { parseAuthor } from "./verifier/author.js";
 
 /**
  * @typedef {import("./types.js").At} At
+ * @typedef {import("./verifier/author.js").Author} Author
  * @typedef {import("./types.js").Bundle} Bundle
  * @typedef {import("./types.js").Bytes} Bytes
  * @typedef {import("./types.js").CallOptions} CallOptions

@@ -190,11 +190,8 @@ export class Reads {
     return this.#trust;
   }
 
-  /** @param {ReadOptions & {proved?: unknown}} options */
+  /** @param {ReadOptions} options */
   verifies(options) {
-    if (options.proved && this.#receiptsSuffice) {
-      throw new TypeError("proved is no option of a call: make a client with the options keys and proved: true");
-    }
     return asksToVerify(options) ?? this.#trust !== undefined;
   }
 

@@ -2,6 +2,7 @@ import { toBase64, toKey } from "./codec.js";
 import { readFound } from "./entry.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError, UnreachableError } from "./errors.js";
 import { Backoff } from "./http.js";
+import { checked } from "./options.js";
 import { listing, presentOf, rangeOf, readPage } from "./reads.js";
 import { asksToVerify } from "./verdict.js";
 import { isPresent } from "./verifier/state.js";
@@ -86,7 +87,7 @@ class OpenTransaction {
    * @returns {Promise<Entry | undefined>}
    */
   async get(given, options = {}) {
-    const { table = "default", forUpdate } = options;
+    const { table = "default", forUpdate } = checked("get in a transaction", options);
     const key = toKey(given);
     const prover = this.#prover(options);
     const body = { table, key: toBase64(key), for_update: forUpdate };
@@ -107,7 +108,7 @@ class OpenTransaction {
    * @returns {AsyncGenerator<Entry, void>}
    */
   async *scan(options = {}) {
-    const { table = "default", pageSize: limit } = options;
+    const { table = "default", pageSize: limit } = checked("scan in a transaction", options);
     const { bounds, fits } = rangeOf(options);
     const range = Object.fromEntries(Object.entries(bounds).map(([name, key]) => [name, key && toBase64(key)]));
     /** @param {Fields} page */
@@ -132,7 +133,7 @@ class OpenTransaction {
    * @param {{ table?: string; ttlSeconds?: number }} [options]
    */
   put(key, value, options = {}) {
-    return this.#write({ ...options, type: "put", key, value });
+    return this.#write({ type: "put", key, value }, options);
   }
 
   /**
@@ -140,19 +141,29 @@ class OpenTransaction {
    * @param {{ table?: string }} [options]
    */
   delete(key, options = {}) {
-    return this.#write({ ...options, type: "delete", key });
+    return this.#write({ type: "delete", key }, options);
   }
 
   /**
    * A write is not repeated, because its first attempt could arrive after a later write of the key.
    *
    * @param {Operation} operation
+   * @param {object} options
    */
-  #write(operation) {
-    if (!this.#verified && asksToVerify(/** @type {object} */ (operation))) {
-      throw new TypeError("a transaction is verified as a whole: pass verify: true to transact, and not to a write");
+  #write(operation, options) {
+    /** @type {ReturnType<typeof encode>} */
+    let body;
+    try {
+      body = encode({ ...checked(`${operation.type} in a transaction`, options), ...operation });
+      if (!this.#verified && asksToVerify(options)) {
+        throw new TypeError("a transaction is verified as a whole: pass verify: true to transact, and not to a write");
+      }
+    } catch (error) {
+      // The function may catch this. The other writes must not take effect without this one.
+      this.#last = this.#last.then(() => Promise.reject(error));
+      this.#last.catch(() => {});
+      throw error;
     }
-    const body = encode(operation);
     const name = `${body.key} ${body.table}`;
     const record = () => {
       const values = this.#values.get(name) ?? [];
@@ -314,14 +325,14 @@ class OpenTransaction {
  * @returns {Promise<T>}
  */
 export async function transact({ http, reads, writes }, work, options) {
-  const { readOnly, signal } = options;
+  const { readOnly, onBehalfOf, reference, signal } = options;
   const prover = await writes.prover(options);
   const backoff = new Backoff(http.retryFor);
   for (;;) {
     const began = performance.now();
     // The nonce tells the evidence of this transaction from that of an equal, older one.
     const nonce = prover && !readOnly ? randomHex(8) : undefined;
-    const call = { path: "tx", body: { read_only: readOnly, nonce }, signal };
+    const call = { path: "tx", body: { read_only: readOnly, nonce, on_behalf_of: onBehalfOf, reference }, signal };
     const id = await http.json(call, (begun) => begun.text("tx_id"));
     if (nonce && !id.endsWith(nonce)) {
       throw new UnprovedError(`the server has not begun a new transaction: the id ${id} lacks the nonce ${nonce}`);
@@ -329,11 +340,16 @@ export async function transact({ http, reads, writes }, work, options) {
     const transaction = new OpenTransaction(id, http, reads, signal, prover !== undefined);
     try {
       const result = await work(transaction);
+      if (/Generator]$/.test(Object.prototype.toString.call(result))) {
+        throw new TypeError(
+          "the function of a transaction has returned a generator, which has not run; nothing was written",
+        );
+      }
       const written = await transaction.commit();
       const sent = [...transaction.sent.values()];
       if (prover) {
         prover.verdict.unproved.add("conditions");
-        const all = { writes: sent, id, isTransaction: true, began };
+        const all = { writes: sent, id, isTransaction: true, began, onBehalfOf, reference };
         transaction.written = sent.length > 0 ? (await writes.prove(prover, all)).written : [];
       } else if (written) {
         await writes.done(written, signal);

@@ -185,7 +185,7 @@ export interface DiffOptions extends ListOptions {
   toKey?: Bytes;
   /** Only records with an event of these kinds. */
   kinds?: readonly ChangeKind[];
-  /** Only records with such an event by this author. A call that verifies nothing also takes the name of a principal. */
+  /** Only records with such an event by this author or end user. A call that verifies nothing also takes the name of a principal. */
   author?: string;
   /** Some value that the record had in the period must meet this condition. */
   where?: string;
@@ -254,7 +254,15 @@ export type Operation = Condition & { key: Bytes; table?: string } & (
     | { type: "delete" }
   );
 
-export interface WriteOptions extends VerifiedOptions {
+/** Neither text can ever be erased. A write with an earlier `requestId` must repeat both. */
+export interface EndUserOptions {
+  /** The end user, whom the ledger records beside the caller: 1 to 128 bytes without / and #. */
+  onBehalfOf?: string;
+  /** With `onBehalfOf`: up to 100 bytes, such as the number of a ticket. */
+  reference?: string;
+}
+
+export interface WriteOptions extends VerifiedOptions, EndUserOptions {
   /** Resolves only when the ledger proves that it has the write as it was sent. Needs keys. Default: false. */
   verify?: boolean;
   /** Default: "default". */
@@ -301,7 +309,7 @@ export interface Table {
   proved: boolean;
 }
 
-export interface TransactOptions extends VerifiedOptions {
+export interface TransactOptions extends VerifiedOptions, EndUserOptions {
   /** Resolves only when the ledger proves that it has the last write of each key. Needs keys. Default: false. */
   verify?: boolean;
   /** It can read any amount at one moment, and meets no conflict. */

@@ -49,13 +49,10 @@ export class Verdict {
 /**
  * Whether a call asks for verification; undefined if it does not say. It refuses a demand that would have no effect.
  *
- * @param {{verify?: boolean, verified?: unknown, verdict?: Verdict}} options
+ * @param {{verify?: boolean, verdict?: Verdict}} options
  * @returns {boolean | undefined}
  */
-export function asksToVerify({ verify, verified, verdict }) {
-  if (verified) {
-    throw new TypeError("there is no option verified: pass verify: true");
-  }
+export function asksToVerify({ verify, verdict }) {
   if (verdict && verify === false) {
     throw new TypeError("a call with verify: false has no verdict");
   }

@@ -7,6 +7,7 @@ import { Matcher, Row } from "./find/matcher.js";
 import { leaveTimeOpen, parseAt, proveMoment } from "./moment.js";
 import { rangeOf } from "./reads.js";
 import { Prover } from "./receipts.js";
+import { isAuthor, parseAuthor } from "./verifier/author.js";
 
 /**
  * @import { Entry } from "./entry.js"
@@ -108,9 +109,15 @@ class VerifiedDiff {
     const asked = { ...this.#options, ...filters, from, to, keysOnly: true };
     for await (const hint of plainDiff(this.#prover.trust.http, asked)) {
       // No receipt has a name, so the list would be empty.
-      const named = hint.events.find((event) => event.authorName === asked.author && event.author !== asked.author);
-      if (named && asked.author) {
-        throw new TypeError(`the name of an author is not proved: give the id, perhaps ${named.author}`);
+      const wanted = asked.author ?? "";
+      const named = hint.events.find(
+        ({ author, authorName }) =>
+          authorName && `${wanted}/`.startsWith(`${authorName}/`) && !isAuthor(author, wanted),
+      );
+      if (named) {
+        throw new TypeError(
+          `the name of an author is not proved: give the id, perhaps ${parseAuthor(named.author).principal}`,
+        );
       }
       yield hint;
     }
@@ -235,7 +242,7 @@ class VerifiedDiff {
     const { kinds, author } = this.#options;
     /** @type {(event: ChangeEvent) => boolean} */
     const isWanted = (event) =>
-      (!kinds?.length || kinds.includes(event.kind)) && event.author === (author ?? event.author);
+      (!kinds?.length || kinds.includes(event.kind)) && (author === undefined || isAuthor(event.author, author));
     /** @type {(entry: Entry) => boolean | undefined} A withheld value must not hide a record. */
     const matches = ({ value, state }) => (value ? this.#matcher?.matches(new Row(value)) : state === "withheld");
     return record.events.some(isWanted) && (!this.#matcher || record.values.some(matches))

@@ -25,10 +25,6 @@ export function encode(operation, table = "default") {
   if (operation.type !== "put" && operation.type !== "delete") {
     throw new TypeError('the type of an operation must be "put" or "delete"');
   }
-  // A sequence that is undefined by mistake must not make the write unconditional.
-  if ("ifSequence" in operation && !Number.isSafeInteger(operation.ifSequence)) {
-    throw new TypeError(`ifSequence must be the sequence of a revision, but is ${operation.ifSequence}`);
-  }
   const put = operation.type === "put" ? operation : undefined;
   return {
     table: operation.table ?? table,
@@ -103,7 +99,7 @@ export class Writes {
    * @returns {Promise<Commit>}
    */
   async batch(given, options) {
-    const { table, signal } = options;
+    const { table, onBehalfOf, reference, signal } = options;
     let { requestId } = options;
     if (requestId !== undefined && !/^[!-~]{1,128}$/.test(requestId)) {
       throw new TypeError("a requestId has 1 to 128 printable ASCII characters and no spaces");
@@ -127,7 +123,8 @@ export class Writes {
     if (!requestId && (prover || !(plain && (await this.#areWriteOnce(tables, signal))))) {
       requestId = randomHex(16);
     }
-    const call = { path: "batch", body: { encoding: "base64", operations }, requestId, signal };
+    const body = { encoding: "base64", operations, on_behalf_of: onBehalfOf, reference };
+    const call = { path: "batch", body, requestId, signal };
     const commit = await this.#send(call, readCommit).catch(async (error) => {
       const refusal = error instanceof OutcomeUnknownError ? error.cause : undefined;
       if (!(refusal instanceof RefusedError && refusal.code === "DuplicateKey")) {
@@ -150,7 +147,7 @@ export class Writes {
     if (operations.some((one) => one.if_absent || one.if_sequence !== undefined)) {
       prover.verdict.unproved.add("conditions");
     }
-    const sent = { writes: operations.map(sentOf), id: requestId, isTransaction: false, began };
+    const sent = { writes: operations.map(sentOf), id: requestId, isTransaction: false, began, onBehalfOf, reference };
     const { written, transactionId } = await this.prove(prover, sent, commit);
     const [{ ledgerId, sequence, height, blockHash, timestamp }] = written;
     const existing = written.every((write) => write.existing);

@@ -47,7 +47,9 @@ export async function checkCanProve(trust, signal) {
 export async function proveWritten(prover, sent, ledger) {
   const { trust, signal } = prover;
   const [{ signers, threshold }] = await trust.ledgers(signal);
-  const body = sent.isTransaction ? { tx_id: sent.id } : { request_id: sent.id, ledger };
+  const body = sent.isTransaction
+    ? { tx_id: sent.id }
+    : { request_id: sent.id, ledger, on_behalf_of: sent.onBehalfOf, reference: sent.reference };
   const proved = await cosignedIfNeeded(async (cosigned) => {
     const { json, evidence } = await trust.http.send({ path: PATH, body, query: { cosigned }, signal }, (json) => {
       const { written } = Fields.ofSuccess(json).all;

@@ -4,6 +4,7 @@ import "./retries.js";
 import "./vectors.js";
 import "./calls.js";
 import "./transactions.js";
+import "./input.js";
 import "./watch.js";
 import "./checkpoints.js";
 import "./manual.js";

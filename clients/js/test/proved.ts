@@ -64,15 +64,15 @@ describe("proved reads", { timeout: 240_000, concurrency: true }, () => {
     const db = new BlockDb(url, { keys });
     const table = "demands";
     const [proved, verified, verify] = ["proved", "verified", "verify"].map((name) => ({ table, [name]: true }));
-    await assert.rejects(db.get("a", proved), /no option of a call/);
-    assert.throws(() => db.scan(proved), /no option of a call/);
+    await assert.rejects(db.get("a", proved), /has no option proved/);
+    assert.throws(() => db.scan(proved), /has no option proved/);
     await assert.rejects(db.get("a", { verify: false, verdict: new Verdict() }), /has no verdict/);
     await assert.rejects(db.put("a", "1", verified), /no option verified/);
     await assert.rejects(db.batch([{ ...verify, type: "put", key: "a", value: "1" }]), /as a whole/);
     const transact = (options = {}) => db.transact((tx) => tx.put("a", "1", verify), options);
     await assert.rejects(transact(), /as a whole/);
     assert.equal(await db.get("a", { table }), undefined);
-    await transact(verify);
+    await transact({ verify: true });
     assert.equal((await db.get("a", { table }))?.text(), "1");
   });
 

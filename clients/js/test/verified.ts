@@ -34,14 +34,17 @@ describe("verified writes", { timeout: 240_000 }, () => {
       { ...options, verdict },
     );
     const deleted = await db.delete("paid", options);
-    const { written } = await db.transact(async (tx) => {
-      await tx.put("paid", "1", options);
-      await tx.put("paid", "2", options);
-      await tx.put("passing", "1", options);
-      await tx.delete("passing", options);
-      await tx.put("paid", "");
-      return tx;
-    }, options);
+    const { written } = await db.transact(
+      async (tx) => {
+        await tx.put("paid", "1", options);
+        await tx.put("paid", "2", options);
+        await tx.put("passing", "1", options);
+        await tx.delete("passing", options);
+        await tx.put("paid", "");
+        return tx;
+      },
+      { verify: true },
+    );
     const places = [...(commit.written ?? []), ...(deleted.written ?? []), ...(written ?? [])];
     assert.deepEqual(
       places.filter(({ key }) => key.length === 4).map((one) => one.deleted || (one.existing ? "existing" : "new")),

@@ -16,11 +16,11 @@ describe("watch", { timeout: 120_000 }, () => {
   test("it delivers what is written after it has resolved, and continues behind an event", async () => {
     const { db } = await single;
     const options = { table: "versions", prefix: "w/" };
-    await db.put("w/before", "v", options);
+    await db.put("w/before", "v", { table: "versions" });
     const changes = await db.watch(options);
-    await db.put("w/a", "1", options);
-    await db.put("elsewhere", "1", options);
-    await db.delete("w/a", options);
+    await db.put("w/a", "1", { table: "versions" });
+    await db.put("elsewhere", "1", { table: "versions" });
+    await db.delete("w/a", { table: "versions" });
     const [put, deletion] = await all(changes, 2);
     assert.deepEqual([put.text(), Boolean(put.proof), deletion.deleted], ["1", true, true]);
     assert.equal((await all(await db.watch({ ...options, after: put.eventId }), 1))[0].sequence, deletion.sequence);
@@ -33,9 +33,9 @@ describe("watch", { timeout: 120_000 }, () => {
     const changes = await db.watch(options);
     await db.batch(
       ["ends/a1", "ends/a2", "ends/b"].map((key) => ({ type: "put", key, value: "v" })),
-      options,
+      { table: "versions" },
     );
-    await db.put("ends/a3", "v", options);
+    await db.put("ends/a3", "v", { table: "versions" });
     const ends = (await all(changes, 3)).map((change) => change.batchEnd);
     assert.deepEqual(ends, [false, true, true]);
   });

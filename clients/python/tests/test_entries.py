@@ -195,7 +195,7 @@ def test_threads_share_a_client(db: Client, name: str) -> None:
         (lambda db: db.put("k", "v", request_id="a b"), "request id"),
         (lambda db: db.put("k", "v", ttl=timedelta(milliseconds=1500)), "whole number"),
         (lambda db: db.put("k", "\ud800"), "surrogate"),
-        (lambda db: db.put("k", 5), "bytes or str"),
+        (lambda db: db.put("k", 5), "must be bytes"),
         (lambda db: db.get("k", verify=True), "keys="),
         (lambda db: db.scan(verify=True), "keys="),
         (lambda db: db.put("k", "v", verify=True), "keys="),

@@ -2,6 +2,7 @@
 
 import { compare } from "../codec.js";
 import { missingValue } from "../errors.js";
+import { checked } from "../options.js";
 import { Currencies } from "./currencies.js";
 import { Matcher, Row } from "./matcher.js";
 import { parseColumns } from "./parser.js";
@@ -157,7 +158,7 @@ class Groups {
  * @returns {Promise<SearchResult<E>>}
  */
 export async function search(entries, options = {}) {
-  const matcher = new Matcher(options);
+  const matcher = new Matcher(checked("search", options));
   const groups = new Groups(options);
   const uses = [...matcher.uses.values()].map(({ field, types }) => ({ counter: new GapCounter(field), types }));
   const counters = [...uses.map(({ counter }) => counter), ...groups.counters];

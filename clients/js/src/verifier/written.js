@@ -1,5 +1,6 @@
 // Compares the evidence of a write with what its author has sent. The entry point is checkWritten.
 
+import { parseAuthor } from "./author.js";
 import { checkAdjacent, checkBundle, PLAIN_COMMIT, parseBundle } from "./bundle.js";
 import { base64, equal, hex, utf8 } from "./bytes.js";
 import { checkParsed, mustBeValueOf, parseEntry, parseReceipt } from "./receipt.js";
@@ -16,6 +17,8 @@ import { must } from "./refused.js";
  * @property {SentWrite[]} writes of a transaction, the last one of each key
  * @property {string} id the random id of the request or of the transaction
  * @property {boolean} isTransaction
+ * @property {string} [onBehalfOf]
+ * @property {string} [reference]
  * @property {number} began by `performance.now`
  */
 
@@ -101,6 +104,11 @@ export async function checkWritten(written, sent, signers, threshold) {
     const which = `entry ${place.sequence}`;
     must(write && entry.deleted === (write.value === null), `${which} is none of the writes that were sent`);
     waiting.delete(nameOf(entry));
+    const { onBehalfOf, reference } = parseAuthor(entry.author);
+    must(
+      onBehalfOf === sent.onBehalfOf && reference === sent.reference,
+      `${which} has another end user or reference than was sent`,
+    );
     if (write.value) {
       must(written.salts[i], `the value of ${which} is erased by now, so it cannot be compared`);
       await mustBeValueOf(entry, write.value, written.salts[i]);

@@ -1,5 +1,6 @@
 """A client of BlockDB that checks the proof of what it reads and writes. Begin with `Client`."""
 
+from ._author import Author
 from ._client import Client
 from ._diff import ChangeEvent, ChangeKind, DiffSum, DiffTotals, FieldChange, RecordChange
 from ._file_digest import FileDigest
@@ -32,6 +33,7 @@ from .errors import (
 
 __all__ = [
     "At",
+    "Author",
     "ChangeEvent",
     "ChangeKind",
     "Checkpoint",

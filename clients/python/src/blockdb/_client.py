@@ -5,8 +5,11 @@ import ssl
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from datetime import timedelta
+from functools import partial
 from typing import TypeVar
 
+from ._arguments import checked
+from ._author import Author, end_user_fields
 from ._checkpoints import FileStore, MemoryStore
 from ._connection import Pool, Server
 from ._diff import ChangeKind, DiffQuery, DiffTotals, RecordChange, to_kind
@@ -46,6 +49,7 @@ from ._writer import Writer
 T = TypeVar("T")
 
 
+@checked
 class Client:
     """A client of one server, or of several members of one cluster. Any number of threads can share it.
 
@@ -134,6 +138,8 @@ class Client:
         if_sequence: int | None = None,
         if_absent: bool = False,
         request_id: str | None = None,
+        on_behalf_of: str | None = None,
+        reference: str | None = None,
         verify: bool = False,
         verdict: Verdict | None = None,
     ) -> Commit:
@@ -144,10 +150,14 @@ class Client:
             if_sequence: Writes only if this is the key's newest revision, and raises a `ConflictError` otherwise.
             if_absent: Writes only if the key is absent, and raises a `ConflictError` otherwise.
             request_id: The server does a write with the same id only once in 24 hours. The client makes its own ids.
+            on_behalf_of: The end user, whom the ledger records beside the caller. It can never be erased.
+            reference: With `on_behalf_of`: a short text, such as the number of a ticket. It can never be erased.
             verify: Proves that the ledger has the write as it was sent, or raises an `OutcomeUnknownError`.
         """
         put = Put(key, value, table=table, ttl=ttl, if_sequence=if_sequence, if_absent=if_absent)
-        return self.batch([put], request_id=request_id, verify=verify, verdict=verdict)
+        return self.batch(
+            [put], request_id=request_id, on_behalf_of=on_behalf_of, reference=reference, verify=verify, verdict=verdict
+        )
 
     def delete(
         self,
@@ -156,48 +166,96 @@ class Client:
         table: str = DEFAULT,
         if_sequence: int | None = None,
         request_id: str | None = None,
+        on_behalf_of: str | None = None,
+        reference: str | None = None,
         verify: bool = False,
         verdict: Verdict | None = None,
     ) -> Commit:
         """Deletes a key of a versioned table. Its history stays. The arguments are those of `put`."""
         delete = Delete(key, table=table, if_sequence=if_sequence)
-        return self.batch([delete], request_id=request_id, verify=verify, verdict=verdict)
+        return self.batch(
+            [delete],
+            request_id=request_id,
+            on_behalf_of=on_behalf_of,
+            reference=reference,
+            verify=verify,
+            verdict=verdict,
+        )
 
     def batch(
         self,
         operations: Iterable[Put | Delete],
         *,
         request_id: str | None = None,
+        on_behalf_of: str | None = None,
+        reference: str | None = None,
         verify: bool = False,
         verdict: Verdict | None = None,
     ) -> Commit:
         """Writes all operations or none. All their conditions must hold."""
-        return self._writer.write(list(operations), request_id, self._write_prover(verify, verdict))
+        author = Author("", on_behalf_of, reference)
+        return self._writer.write(list(operations), request_id, author, self._write_prover(verify, verdict))
 
     def transaction(
-        self, *, read_only: bool = False, verify: bool = False, verdict: Verdict | None = None
+        self,
+        *,
+        read_only: bool = False,
+        on_behalf_of: str | None = None,
+        reference: str | None = None,
+        verify: bool = False,
+        verdict: Verdict | None = None,
     ) -> Transaction:
         """Begins a transaction. With `read_only` it reads any amount at one moment, and meets no conflict.
 
         With `verify` its commit proves that the ledger has its writes as they were sent.
         """
         prover = self._write_prover(verify, verdict)
-        return Transaction(self._transport, self._trust, self._proved, read_only, writer=self._writer, prover=prover)
+        return Transaction(
+            self._transport,
+            self._trust,
+            self._proved,
+            read_only,
+            writer=self._writer,
+            prover=prover,
+            author=Author("", on_behalf_of, reference),
+        )
 
-    def transact(self, work: Callable[[Transaction], T], *, verify: bool = False, verdict: Verdict | None = None) -> T:
+    def transact(
+        self,
+        work: Callable[[Transaction], T],
+        *,
+        on_behalf_of: str | None = None,
+        reference: str | None = None,
+        verify: bool = False,
+        verdict: Verdict | None = None,
+    ) -> T:
         """Runs a function in a transaction, commits it, and returns the function's result.
 
         After a conflict or a lost connection the function runs again, for as long as `retry_for` allows.
+        It must not be `async`, because this client blocks: call `transact` through `asyncio.to_thread`.
         """
-        return transact(self._transport, lambda: self.transaction(verify=verify, verdict=verdict), work)
+        begin = partial(
+            self.transaction, on_behalf_of=on_behalf_of, reference=reference, verify=verify, verdict=verdict
+        )
+        return transact(self._transport, begin, work)
 
-    def erase(self, key: Data, *, sequence: int, reason: str, table: str = DEFAULT) -> Erasure:
+    def erase(
+        self,
+        key: Data,
+        *,
+        sequence: int,
+        reason: str,
+        table: str = DEFAULT,
+        on_behalf_of: str | None = None,
+        reference: str | None = None,
+    ) -> Erasure:
         """Destroys the value of one revision in an erasable table. Erasing it again has no effect.
 
         The ledger keeps the reason forever, so it must not name a person.
         """
         raw = to_bytes(key)
         body = {"table": table, "key": raw, "encoding": "base64", "sequence_number": sequence, "reason": reason}
+        body |= end_user_fields(Author("", on_behalf_of, reference))
         ledger = self._trust.holder(table, raw).id if self._trust else None  # Another database refuses this.
         return self._transport.call(Request("erase", {"ledger": ledger}, body, Repeat.SAFE_WRITE), read_erasure)
 
@@ -361,6 +419,8 @@ class Client:
             if wanted != Range(table):
                 raise ValueError("pass conditions or a range of keys, not both")
             query |= {"where": where, "scan_limit": scan_limit}
+        elif scan_limit is not None:
+            raise ValueError("scan_limit bounds a search: pass conditions, or leave it out")
         route, moment = "scan" if where is None else "find", Asked.of(at, since_expired).query
         return sum(self._plain.pages(route, query, moment, lambda page: [page.required("count", int)]))
 
@@ -404,7 +464,8 @@ class Client:
         """The records that were added, changed, deleted, expired or erased between two moments, by their keys.
 
         A record is listed if it has an event of one of the `kinds` by the `author`, and if some value that it had in
-        the period fits `where`. Only a client with `proved=True` proves that the list is complete.
+        the period fits `where`. `author` is a principal or an end user, as in `Author.matches`.
+        Only a client with `proved=True` proves that the list is complete.
         """
         period = None if since is None else Asked.of(since), Asked.of(until)
         query = DiffQuery(Range.of(table, prefix), *period, tuple(map(to_kind, kinds)), author, where, page_size)
@@ -464,7 +525,7 @@ class Client:
         table: str = DEFAULT,
         sequence: int | None = None,
         witnesses: str | os.PathLike[str] | None = None,
-        stamp_ca: os.PathLike[str] | None = None,
+        stamp_ca: str | os.PathLike[str] | None = None,
     ) -> Entry | None:
         """The verified revision with this number, or the newest one. It may be a deletion, expired or erased.
 

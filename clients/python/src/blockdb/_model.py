@@ -8,6 +8,7 @@ from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from typing import Any, Literal, overload
 
+from ._arguments import checked
 from ._verifier import WHOLE_TRANSACTIONS
 from ._wire import Fields, given
 
@@ -79,7 +80,7 @@ class Entry:
     timestamp: datetime | None = None
     expires_at: datetime | None = None
     author: str | None = None
-    """The id of the principal who wrote it."""
+    """The id of the principal who wrote it, perhaps with an end user. `Author.parse` takes it apart."""
     erasure_sequence: int | None = None
     """The number of the entry in `_erasures` that records the erasure of its value."""
     receipt: str | None = field(default=None, repr=False)
@@ -194,6 +195,7 @@ class Table:
     """Whether it gives the proofs of state that a client with `proved=True` needs."""
 
 
+@checked
 @dataclass(frozen=True)
 class Put:
     """An operation of a batch, with the arguments of `Client.put`."""
@@ -207,6 +209,7 @@ class Put:
     if_absent: bool = False
 
 
+@checked
 @dataclass(frozen=True)
 class Delete:
     """An operation of a batch, with the arguments of `Client.delete`."""
@@ -245,6 +248,8 @@ def to_micros(moment: datetime) -> int:
 
 
 def operation_fields(operation: Put | Delete) -> dict[str, object]:
+    if not isinstance(operation, Put | Delete):
+        raise TypeError(f"an operation must be a Put or a Delete, not {type(operation).__name__}")
     fields: dict[str, object] = {"table": operation.table, "key": to_bytes(operation.key), "encoding": "base64"}
     fields["if_sequence"] = operation.if_sequence
     if isinstance(operation, Put):

@@ -1,13 +1,16 @@
 """Reads and writes that take effect together or not at all."""
 
+import inspect
 import secrets
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from datetime import timedelta
-from functools import partial
+from functools import partial, wraps
 from types import TracebackType
-from typing import TypeVar
+from typing import Concatenate, ParamSpec, TypeVar
 
+from ._arguments import checked
+from ._author import NOBODY, Author, end_user_fields
 from ._listing import Range, paged
 from ._model import DEFAULT, Commit, Data, Delete, Entry, Put, operation_fields, read_commit, read_found, to_bytes
 from ._prover import Prover, as_answer, exists, in_order, only_proved_erasures
@@ -28,10 +31,31 @@ from .errors import (
 )
 
 T = TypeVar("T")
+P = ParamSpec("P")
+
+
+def _whole_or_nothing(
+    write: "Callable[Concatenate[Transaction, P], None]",
+) -> "Callable[Concatenate[Transaction, P], None]":
+    """The caller may catch the failure of a write. The other writes must not take effect without it."""
+
+    @wraps(write)
+    def guarded(transaction: "Transaction", /, *arguments: P.args, **options: P.kwargs) -> None:
+        try:
+            write(transaction, *arguments, **options)
+        except Exception as error:
+            if transaction._open and transaction._takes_writes:
+                transaction._abandon()
+                transaction._lost = error
+            raise
+
+    return guarded
 
 
 class Transaction:
     """Made by `Client.transaction`, for one thread at a time. A `with` block commits it, unless the block raises.
+
+    A write that fails ends the transaction. If the block catches that exception, the commit raises it again.
 
     If the client has keys, it verifies what the transaction reads, except for the transaction's own writes. If it has
     `proved=True`, the transaction can only write.
@@ -46,15 +70,16 @@ class Transaction:
         *,
         writer: Writer | None = None,
         prover: Prover | None = None,
+        author: Author = NOBODY,
     ) -> None:
         self._transport = transport
         self._trust = trust
         self._writer = writer or Writer(transport, trust, proved)
         self._only_writes = proved is not None
         self._verdict = prover.verdict if prover else None
-        self._check = self._writer.check(prover) if prover and not read_only else None
+        self._check = self._writer.check(prover, author) if prover and not read_only else None
         nonce = secrets.token_hex(8) if self._check else None  # It tells this transaction from an equal, older one.
-        begin = Request("tx", body={"read_only": read_only, "nonce": nonce})
+        begin = Request("tx", body={"read_only": read_only, "nonce": nonce, **end_user_fields(author)})
         self.id = transport.call(begin, lambda begun: begun.required("tx_id", str))
         """After the commit, `Client.bundle` proves the transaction with this id."""
         if nonce and not self.id.endswith(nonce):
@@ -66,7 +91,8 @@ class Transaction:
         self._open = True
         self._written: set[tuple[str, bytes, bytes | None]] = set()
         self._setback: Error | None = None  # The last failure after which a new transaction may succeed.
-        self._lost: UnreachableError | None = None
+        self._lost: Exception | None = None
+        self._takes_writes = not read_only  # Once a commit is sent, only the server can say that nothing is written.
 
     def __enter__(self) -> "Transaction":
         return self
@@ -83,6 +109,7 @@ class Transaction:
                 self._abandon()
                 raise
 
+    @checked
     def get(self, key: Data, *, table: str = DEFAULT, for_update: bool = False) -> Entry | None:
         """The value of a key, or None. `for_update` locks the key until the end, so other writers wait."""
         self._check_may_read()
@@ -102,6 +129,7 @@ class Transaction:
             prover.verdict.unproved.add("newest" if shown else "absent")
             return None if shown is None else as_answer(self._checked(prover, shown))
 
+    @checked
     def scan(
         self, *, table: str = DEFAULT, prefix: Data | None = None, start: Data | None = None, stop: Data | None = None
     ) -> Iterator[Entry]:
@@ -134,11 +162,13 @@ class Transaction:
             raise UnprovedError(f"the server has shown a write of {shown.key[:100]!r} that the transaction never made")
         return shown
 
+    @_whole_or_nothing
     def put(self, key: Data, value: Data, *, table: str = DEFAULT, ttl: timedelta | None = None) -> None:
         """Puts a key at the commit."""
         self._write("put", Put(key, value, table=table, ttl=ttl))
         self._written.add((table, to_bytes(key), to_bytes(value)))
 
+    @_whole_or_nothing
     def delete(self, key: Data, *, table: str = DEFAULT) -> None:
         """Deletes a key of a versioned table at the commit."""
         self._write("delete", Delete(key, table=table))
@@ -168,6 +198,7 @@ class Transaction:
         After an `OutcomeUnknownError`, call this method again to ask again.
         """
         self._check_open()
+        self._takes_writes = False
         try:
             claimed = self._commit()
             commit = self._check.transaction(self.id) if self._check else claimed
@@ -231,13 +262,25 @@ def _read_committed(fields: Fields) -> Commit | None:
     return commit
 
 
+def _finished(result: T) -> T:
+    """The body of an async function or a generator has not run when it returns."""
+    if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
+        if inspect.iscoroutine(result):
+            result.close()
+        raise TypeError(
+            f"the function of a transaction has returned a {type(result).__name__} that has not run, so nothing was "
+            "written: pass a plain function, and in asyncio call transact through asyncio.to_thread"
+        )
+    return result
+
+
 def transact(transport: Transport, begin: Callable[[], Transaction], work: Callable[[Transaction], T]) -> T:
     backoff = Backoff(transport.retry_for, transport.closed)
     while True:
         transaction = begin()
         try:
             with transaction:
-                return work(transaction)
+                return _finished(work(transaction))
         except Error as error:
             if error is not transaction._setback or not backoff.pause(error):
                 raise

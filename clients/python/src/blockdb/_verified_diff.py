@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from datetime import datetime
 
+from ._author import Author
 from ._diff import ChangeEvent, ChangeKind, DiffQuery, RecordChange
 from ._listing import Range
 from ._model import EPOCH, Entry, now, to_time
@@ -65,8 +66,13 @@ class VerifiedDiff:
             if hint.key <= previous:
                 raise UnprovedError(f"the server lists the key {hint.key[:100]!r} twice, or out of order")
             for event in hint.events:  # No receipt has a name, so the list would be empty.
-                if query.author and event.author_name == query.author != event.author:
-                    raise ValueError(f"the name of an author is not proved: give the id, perhaps {event.author!r}")
+                author, wanted = Author.parse(event.author), query.author or ""
+                if (
+                    event.author_name
+                    and f"{wanted}/".startswith(f"{event.author_name}/")
+                    and not author.matches(wanted)
+                ):
+                    raise ValueError(f"the name of an author is not proved: give the id, perhaps {author.principal!r}")
             previous = hint.key
             yield hint
 
@@ -165,7 +171,8 @@ class _Timeline:
     def note(self, kind: ChangeKind, entry: Entry, time: datetime | None, author: str | None) -> None:
         self._events.append(ChangeEvent(kind, entry.sequence or 0, time or EPOCH, author))
         self._count += 1
-        self._is_wanted |= kind in (self._query.kinds or (kind,)) and self._query.author in (None, author or "")
+        is_by_author = self._query.author is None or Author.parse(author).matches(self._query.author)
+        self._is_wanted |= kind in (self._query.kinds or (kind,)) and is_by_author
 
     def change(self, key: bytes) -> RecordChange | None:
         if not self._is_wanted:

@@ -5,6 +5,7 @@ import secrets
 from collections.abc import Sequence
 from contextlib import suppress
 
+from ._author import Author, end_user_fields
 from ._model import DEFAULT, Commit, Delete, Put, Table, operation_fields, read_commit, read_table, to_bytes
 from ._prover import Prover
 from ._state import ProvedReads
@@ -44,12 +45,12 @@ class Writer:
     def request(self, route: str, body: dict[str, object], request_id: str | None = None) -> Request:
         return Request(route, {"ledger": self._ledger}, body, Repeat.SAFE_WRITE, request_id=request_id)
 
-    def check(self, prover: Prover) -> WriteCheck:
+    def check(self, prover: Prover, author: Author) -> WriteCheck:
         """Begins a verified write, once it is known that the server can prove one."""
         if not self._can_prove:
             check_can_prove(prover.trust)
             self._can_prove = True
-        return WriteCheck(prover)
+        return WriteCheck(prover, author)
 
     def done(self, commit: Commit) -> None:
         """Makes later reads at least as new as a write that was not verified."""
@@ -58,28 +59,31 @@ class Writer:
         if self._trust:
             self._trust.wrote(commit)
 
-    def write(self, operations: Sequence[Put | Delete], request_id: str | None, prover: Prover | None) -> Commit:
+    def write(
+        self, operations: Sequence[Put | Delete], request_id: str | None, author: Author, prover: Prover | None
+    ) -> Commit:
         if not operations:
             raise ValueError("the batch is empty")
         if request_id is not None and not re.fullmatch("[!-~]{1,128}", request_id):
             raise ValueError("a request id has 1 to 128 printable ASCII characters and no spaces")
         listed = [{"type": "put" if isinstance(op, Put) else "delete", **operation_fields(op)} for op in operations]
+        body = {"operations": listed, **end_user_fields(author)}
         if prover is None:
             sent_id = request_id or (secrets.token_hex(16) if self._needs_id(operations) else None)
-            commit = self._send(operations, listed, sent_id, request_id)
+            commit = self._send(operations, body, sent_id, request_id)
             self.done(commit)
             return commit
-        check = self.check(prover)
+        check = self.check(prover, author)
         for operation in operations:
             check.sent(operation)
         sent_id = request_id or secrets.token_hex(16)  # It tells this write from an equal, older one.
-        return check.batch(sent_id, self._send(operations, listed, sent_id, request_id))
+        return check.batch(sent_id, self._send(operations, body, sent_id, request_id))
 
     def _send(
-        self, operations: Sequence[Put | Delete], listed: object, sent_id: str | None, request_id: str | None
+        self, operations: Sequence[Put | Delete], body: dict[str, object], sent_id: str | None, request_id: str | None
     ) -> Commit:
         try:
-            return self._transport.call(self.request("batch", {"operations": listed}, sent_id), read_commit)
+            return self._transport.call(self.request("batch", body, sent_id), read_commit)
         except OutcomeUnknownError as unknown:
             cause = unknown.__cause__
             if isinstance(cause, DuplicateKeyError) and self._would_be_recognized(operations, cause):

@@ -8,6 +8,7 @@ from datetime import timedelta
 from typing import Any
 
 from . import _verifier as verifier
+from ._author import Author, end_user_fields
 from ._model import DEFAULT, Commit, Delete, Place, Put, to_bytes, to_time
 from ._moment import Asked
 from ._proofs import proving
@@ -90,8 +91,9 @@ class _Evidence:
 class WriteCheck:
     """One verified batch or transaction. It is made before anything is sent."""
 
-    def __init__(self, prover: Prover) -> None:
+    def __init__(self, prover: Prover, author: Author) -> None:
         self._prover = prover
+        self._author = author
         self._began = time.monotonic()
         self._sent: dict[Name, _Sent] = {}  # The last write of each key.
         self._put_first: dict[Name, bool] = {}
@@ -109,7 +111,8 @@ class WriteCheck:
     def batch(self, request_id: str, claimed: Commit) -> Commit:
         """Proves a batch that the server has confirmed. Its answer is only a hint."""
         try:
-            commit = self._prove({"request_id": request_id, "ledger": claimed.ledger_id}, request_id, False)
+            body = {"request_id": request_id, "ledger": claimed.ledger_id, **end_user_fields(self._author)}
+            commit = self._prove(body, request_id, False)
         except (Error, OSError, RuntimeError) as error:
             if isinstance(error, _UndeclaredTableError) and claimed.existing:
                 message = "the server says that the key already has this value; this request wrote nothing, and "
@@ -174,6 +177,8 @@ class WriteCheck:
             name, foreign = (entry.table, entry.key), f"{which} is none of the writes that were sent"
             sent = verifier.present(self._sent.get(name), foreign)
             require(name not in own and (entry.kind == 2) == (sent.value is None), foreign)
+            named = end_user_fields(Author.parse(entry.author))
+            require(named == end_user_fields(self._author), f"{which} has another end user or reference than was sent")
             if sent.value is not None:
                 require(salt is not None, f"the value of {which} is erased by now, so it cannot be compared")
                 verifier.check_value(entry, sent.value, verifier.canonical_base64(salt, "a salt"))

@@ -1,5 +1,6 @@
 // Shows the records of checked evidence: who changed what, and when.
 
+import { parseAuthor } from "blockdb/verifier";
 import { html, nothing } from "lit-html";
 import { contents, counted, fieldsOf, fieldValue, hexOf, keyOf, stored, timeOf } from "./values.js";
 
@@ -35,12 +36,22 @@ export function storiesOf(evidence) {
  * @param {Part} part
  * @param {string} id
  */
-function authorOf({ names }, id) {
-  const name = names.get(id);
-  if (name === undefined) {
-    return id ? html`by ${stored(id)}` : html`<span class="aside">(author not recorded)</span>`;
-  }
-  return html`by ${stored(name)} <span class="aside">${stored(id)}</span>`;
+function authorOf(part, id) {
+  const proved = part.names.has(id) ? html` <span class="aside">${stored(id)}</span>` : nothing;
+  return id ? html`by ${nameOf(part, id)}${proved}` : html`<span class="aside">(author not recorded)</span>`;
+}
+
+/**
+ * An author in words, such as "ann, through web-shop".
+ *
+ * @param {string} author as the ledger has it
+ * @param {string} [name] of its principal
+ */
+export function authorInWords(author, name) {
+  const { principal, onBehalfOf, reference } = parseAuthor(author);
+  const writer = principal ? stored(name ?? principal) : "an unnamed program";
+  const why = reference ? html`, reference ${stored(reference)}` : nothing;
+  return onBehalfOf ? html`${stored(onBehalfOf)}, through ${writer}${why}` : writer;
 }
 
 /** @param {Uint8Array} value */
@@ -150,7 +161,7 @@ export const isWithheld = ({ deleted, value, erasure }) => !deleted && !value &&
 export const isUnchanged = (story) => story.revisions.length === 1 && !stateOf(story);
 
 /** @type {(part: Part, id: string) => unknown} */
-export const nameOf = ({ names }, id) => (id ? stored(names.get(id) ?? id) : html`<i>not recorded</i>`);
+export const nameOf = ({ names }, id) => (id ? authorInWords(id, names.get(id)) : html`<i>not recorded</i>`);
 
 /**
  * A table whose rows are named by their first cells.

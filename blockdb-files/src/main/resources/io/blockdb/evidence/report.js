@@ -6,6 +6,7 @@ import { isUnchanged, isWithheld, recordOf, storiesOf, unchangedOf } from "./rec
 import { summaryOf } from "./summary.js";
 import { counted, hexOf, keyOf, stored, textOf, timeOf } from "./values.js";
 
+export { authorInWords } from "./records.js";
 export { contents, keyOf, stored } from "./values.js";
 
 /**

@@ -1,6 +1,6 @@
 // Shows what a receipt or a bundle proves.
 
-import { contents, factsOf, keyOf, stored } from "blockdb/report";
+import { authorInWords, contents, factsOf, keyOf, stored } from "blockdb/report";
 import { html, nothing } from "lit-html";
 
 /**
@@ -18,7 +18,7 @@ function moment(micros) {
 }
 
 const signedBy = (/** @type {number} */ count) => `by ${count} ${count === 1 ? "signer" : "signers"}`;
-const authorOf = (/** @type {Proved} */ { author }) => (author ? stored(author) : "not recorded");
+const authorOf = (/** @type {Proved} */ { author }) => (author ? authorInWords(author) : "not recorded");
 
 /**
  * @param {string} proved

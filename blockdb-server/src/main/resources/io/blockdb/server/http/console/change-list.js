@@ -1,6 +1,7 @@
 // Loads the changes of a table between two moments, portion by portion, with their marks.
 
 import { Verdict } from "./client/index.js";
+import { parseAuthor } from "./client/verifier/author.js";
 import { checkedOf, checkList, completenessOf, notChecked, Pager, provedName, withProofs } from "./proofs.js";
 import { principalsOf } from "./revisions.js";
 
@@ -80,8 +81,9 @@ export class ChangeList {
     });
   }
 
-  /** @param {string} id */
-  async #nameOf(id) {
+  /** @param {string} author */
+  async #nameOf(author) {
+    const id = parseAuthor(author).principal;
     return this.#source.states ? provedName(this.#page, this.#source.db, id) : (await principalsOf(this.#page)).get(id);
   }
 

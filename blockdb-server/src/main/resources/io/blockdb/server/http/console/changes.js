@@ -15,7 +15,7 @@ import { differencesView, fieldsView } from "./values.js";
  * @typedef {Record<string, string | undefined>} Asked the parameters of the address
  */
 
-const PARAMETERS = ["prefix", "from", "to", "author", "kind"];
+const PARAMETERS = ["prefix", "from", "to", "author", "for", "kind"];
 
 /** @type {Map<string, {words: string, kinds?: import("./client/index.js").ChangeKind[]}>} */
 const KINDS = new Map([
@@ -93,7 +93,7 @@ function rowView(table, { change: { key, eventCount }, steps, check }, readable)
  * @param {string} table
  * @param {Asked} asked
  */
-async function searchForm(page, table, { prefix = "", from = "", to = "", author = "", kind = "" }) {
+async function searchForm(page, table, { prefix = "", from = "", to = "", author = "", for: endUser = "", kind = "" }) {
   const submit = submitted((field) =>
     page.go(address("changes", { table, ...Object.fromEntries(PARAMETERS.map((name) => [name, field(name)])) })),
   );
@@ -125,6 +125,7 @@ async function searchForm(page, table, { prefix = "", from = "", to = "", author
           ? selectField("By", "author", [...authors], author)
           : html`<label>By the user with the id <input name="author" value=${author} spellcheck="false" /></label>`
       }
+      <label>On behalf of <input name="for" type="search" value=${endUser} autocapitalize="none" spellcheck="false" /></label>
       <label>Key begins with <input name="prefix" type="search" value=${prefix} autocapitalize="none" spellcheck="false" /></label>
       <button>Search</button>
     </div></form>`,
@@ -138,7 +139,8 @@ export async function open(page) {
   const { name } = table;
   /** @type {Asked} */
   const asked = Object.fromEntries(PARAMETERS.map((one) => [one, params.get(one) || undefined]));
-  const { prefix, from, to, author, kind = "" } = asked;
+  const { prefix, from, to, kind = "" } = asked;
+  const author = asked.for ? `${asked.author ?? ""}/${asked.for}` : asked.author;
   if (!KINDS.has(kind)) {
     throw new Error(`the address names an unknown kind of change, “${kind}”: remove it`);
   }
@@ -164,7 +166,9 @@ export async function open(page) {
   }
   const proving = html`<a class="button controls" href=${address("changes", { table: name, ...asked, complete: "yes" })}
     title="The browser checks every record with this beginning of the key. In a large table that takes long.">Prove that the list is complete</a>`;
-  const by = author ? html` with such a change ${byAuthor({ author, authorName: list.authorName })}` : nothing;
+  const who = asked.author && byAuthor({ author: asked.author, authorName: list.authorName });
+  const whom = asked.for ? html` on behalf of ${stored(asked.for)}` : nothing;
+  const by = author ? html` with such a change ${who || nothing}${whom}` : nothing;
   return () => html`${top()}
     <section class="card" aria-labelledby="count">
       <div class="title">

@@ -310,7 +310,7 @@ export class Listing {
       seen.add(toBase64(entry.key));
       yield entry;
     }
-    for await (const entry of !order ? [] : where ? db.find({ ...asked, where }) : db.scan(asked)) {
+    for await (const entry of !order ? [] : where ? db.find({ ...asked, where }) : db.scan(this.#asked(pageSize))) {
       if (!seen.has(toBase64(entry.key))) {
         yield entry;
       }

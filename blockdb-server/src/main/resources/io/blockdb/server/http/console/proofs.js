@@ -2,6 +2,7 @@
 // with an answer: a marked row is an entry that the client has returned.
 
 import { BlockDbError, UnprovedError } from "./client/index.js";
+import { parseAuthor } from "./client/verifier/author.js";
 import { Check, Mismatch, worstOf } from "./marks.js";
 import { naming, principalsOf, revisionOfEntry } from "./revisions.js";
 import { connect, SEARCH_TIMEOUT } from "./server.js";
@@ -118,9 +119,10 @@ const provedNames = new WeakMap();
  *
  * @param {Page} page
  * @param {BlockDb} db
- * @param {string} id
+ * @param {string} author
  */
-export async function provedName(page, db, id) {
+export async function provedName(page, db, author) {
+  const id = parseAuthor(author).principal;
   const { who, audits } = page.user;
   if (!audits || id === "") {
     return id === who.principal ? (who.name ?? undefined) : undefined;

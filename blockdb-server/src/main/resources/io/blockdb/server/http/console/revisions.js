@@ -1,5 +1,6 @@
 // One write of a record as a page shows it, and the tables that have such records.
 
+import { parseAuthor } from "./client/verifier/author.js";
 import { base64 } from "./client/verifier/bytes.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { icon, stored } from "./parts.js";
@@ -15,7 +16,7 @@ import { counted } from "./text.js";
  * @property {boolean} deleted
  * @property {Uint8Array | null} [value] null if it is deleted, erased or withheld
  * @property {boolean} [withheld] whether the value is missing without a proved erasure
- * @property {string} author an id; empty if none is recorded
+ * @property {string} author an id, perhaps with an end user; empty if none is recorded
  * @property {string} [authorName]
  * @property {number} [timestamp]
  * @property {number} [height]
@@ -83,17 +84,36 @@ export async function principalsOf(page) {
  */
 export async function naming(page) {
   const names = await principalsOf(page);
-  return (/** @type {Revision} */ revision) => ({ ...revision, authorName: names.get(revision.author) });
+  return (/** @type {Revision} */ revision) => ({
+    ...revision,
+    authorName: names.get(parseAuthor(revision.author).principal),
+  });
 }
 
 /** @param {Pick<Revision, "author" | "authorName">} revision */
 export function authorOf({ author, authorName }) {
+  const { principal, onBehalfOf, reference } = parseAuthor(author);
+  if (onBehalfOf) {
+    /** @type {unknown} */
+    const through = principal ? authorOf({ author: principal, authorName }) : "an unnamed program";
+    return html`<span title="The ledger has this user as the program named them.">${stored(onBehalfOf)}, through ${through}${
+      reference ? html`, reference ${stored(reference)}` : nothing
+    }</span>`;
+  }
   if (authorName !== undefined) {
     return stored(authorName);
   }
   return author
     ? html`<span title="Auditors see the name of this user.">user ${stored(author)}</span>`
     : html`<span class="soft">not recorded</span>`;
+}
+
+/** @param {Pick<Revision, "author" | "authorName">} revision */
+export function authorText({ author, authorName }) {
+  const { principal, onBehalfOf, reference } = parseAuthor(author);
+  const writer = authorName ?? principal;
+  const why = reference ? `, reference ${reference}` : "";
+  return onBehalfOf ? `${onBehalfOf}, through ${writer || "an unnamed program"}${why}` : writer;
 }
 
 /** @param {Pick<Revision, "author" | "authorName">} revision */

@@ -22,7 +22,7 @@ import {
 } from "./parts.js";
 import { Pager } from "./proofs.js";
 import { paramsOf, queryOf, searchOf, split, typed } from "./query.js";
-import { authorOf, holdsOf, tableNamed } from "./revisions.js";
+import { authorOf, authorText, holdsOf, tableNamed } from "./revisions.js";
 import { columnChooser, groupLabel, hasTextFilter, searchView, typedIn } from "./search.js";
 import { tableHeading } from "./table-heading.js";
 import { counted, dayOf, digits, explained, grouped, isoOf, lengthOf, textOrHex, timeOf, visible } from "./text.js";
@@ -69,7 +69,7 @@ function saveRecords(table, records, query) {
     textOrHex(record.key),
     ...columns.map((column) => cellOf(record, column)),
     record.timestamp === undefined ? "" : isoOf(record.timestamp),
-    record.authorName ?? record.author,
+    authorText(record),
     record.value === null ? "erased" : "",
   ]);
   const names = ["Key", ...columns.map(({ field }) => labelOf(field)), "Last written", "By", "Remark"];

@@ -1,0 +1,130 @@
+// What each call takes. A write cannot be taken back, so an option that would have no effect is refused.
+
+import { Verdict } from "./verdict.js";
+
+/** @typedef {[expected: string, fits: (value: unknown) => boolean]} Kind */
+
+/** @type {(expected: string, ...types: string[]) => Kind} */
+const ofType = (expected, ...types) => [expected, (value) => value !== null && types.includes(typeof value)];
+/** @type {(least: number) => Kind} */
+const whole = (least) => [
+  `a whole number from ${least}`,
+  (value) => Number.isSafeInteger(value) && Number(value) >= least,
+];
+/** @type {(kind: Kind) => Kind} */
+const orNull = ([expected, fits]) => [expected, (value) => value === null || fits(value)];
+
+const flag = ofType("true or false", "boolean");
+const text = ofType("a string", "string");
+const object = ofType("an object", "object");
+const callback = ofType("a function", "function");
+const bytes = ofType("a string or bytes", "string", "object");
+/** @type {Kind} */
+const millis = ["a number of milliseconds", (value) => typeof value === "number" && value >= 0];
+/** @type {Kind} */
+const moment = [
+  "a height, a Date or a string",
+  (value) => whole(-1)[1](value) || value instanceof Date || text[1](value),
+];
+/** @type {Kind} */
+const verdict = ["a Verdict", (value) => value instanceof Verdict];
+
+const signal = orNull(object);
+const read = { table: text, verify: flag, verdict };
+const past = { at: moment, sinceExpired: flag };
+const range = { prefix: bytes, from: bytes, to: bytes };
+const list = { ...read, pageSize: whole(1), signal };
+const found = { ...list, ...past, where: text, scanLimit: whole(0), onGaps: callback };
+const totals = { groupBy: text, sum: text, min: text, max: text };
+const period = { from: moment, to: moment, prefix: bytes, fromKey: bytes, toKey: bytes };
+const diff = { ...list, ...period, kinds: object, author: text, where: text, keysOnly: flag };
+const whom = { onBehalfOf: text, reference: text };
+const batch = { ...read, ...whom, requestId: text, signal };
+const deletion = { table: text, verify: flag, ifSequence: whole(1) };
+const put = { ...deletion, ifAbsent: flag, ttlSeconds: whole(1) };
+const attempts = { timeout: millis, retryFor: millis };
+const request = { method: text, query: object, body: object, headers: object, ...attempts, signal };
+
+/** @satisfies {Record<string, Record<string, Kind>>} */
+const CALLS = {
+  BlockDb: {
+    ...{ token: orNull(ofType("a string or a function", "string", "function")), login: orNull(object) },
+    ...{ fetch: callback, ...attempts, maxAnswerBytes: whole(0) },
+    ...{ keys: ofType("a string or an array", "string", "object"), threshold: whole(1), checkpoints: object },
+    proved: flag,
+  },
+  put: { ...batch, ...put },
+  delete: { ...batch, ...deletion },
+  batch,
+  "a put of a batch": { type: text, key: bytes, value: bytes, ...put },
+  "a delete of a batch": { type: text, key: bytes, ...deletion },
+  transact: { verify: flag, verdict, readOnly: flag, ...whom, signal },
+  "get in a transaction": { ...read, forUpdate: flag },
+  "scan in a transaction": { ...read, ...range, pageSize: whole(1) },
+  "put in a transaction": { table: text, verify: flag, ttlSeconds: whole(1) },
+  "delete in a transaction": { table: text, verify: flag },
+  createTable: { policy: text, erasable: flag, proved: flag, signal },
+  setProved: { signal },
+  tables: { signal },
+  get: { ...read, ...past, maxAge: millis, signal },
+  scan: { ...list, ...past, ...range, reverse: flag, authors: flag },
+  find: { ...found, order: text, authors: flag },
+  groups: { ...found, ...totals },
+  search: { where: text, order: text, ...totals },
+  diff,
+  diffTotals: { ...diff, sum: text },
+  history: { ...list, ...past, ledgerId: text },
+  watch: {
+    ...{ ...read, key: bytes, prefix: bytes, from: whole(0), after: text, ledgerId: text },
+    ...{ values: flag, maxSilence: millis, signal },
+  },
+  receipt: { table: text, sequence: whole(0), witnesses: text, ledgerId: text, verdict, signal },
+  stateProof: { table: text, get: bytes, history: bytes, ...range, ...past, pageSize: whole(1), verdict, signal },
+  bundle: { verdict, signal },
+  evidence: { table: text, key: bytes, prefix: bytes, withoutCompleteness: flag, signal },
+  checkpoints: { signal },
+  request: { ...request, number: callback },
+  requestText: request,
+};
+
+/** If one of these is undefined by mistake, the call must not go on without it. */
+const NEVER_UNDEFINED = ["ifSequence", "onBehalfOf"];
+
+/**
+ * Returns the options of a call. Throws a `TypeError` if the call lacks one of them, or if one has another type.
+ *
+ * @template T
+ * @param {keyof typeof CALLS} call
+ * @param {T} options
+ * @returns {T}
+ */
+export function checked(call, options) {
+  if (Object.prototype.toString.call(options) !== "[object Object]") {
+    throw new TypeError(`the options of ${call} must be an object, but are ${shown(options)}`);
+  }
+  /** @type {Map<string, Kind>} */
+  const kinds = new Map(Object.entries(CALLS[call]));
+  for (const name in options) {
+    const [value, kind] = [options[name], kinds.get(name)];
+    if (value === undefined && !NEVER_UNDEFINED.includes(name)) {
+      continue;
+    }
+    if (!kind) {
+      throw new TypeError(`${call} has no option ${name}: it takes ${[...kinds.keys()].sort().join(", ")}`);
+    }
+    if (!kind[1](value)) {
+      throw new TypeError(`the option ${name} of ${call} must be ${kind[0]}, but is ${shown(value)}`);
+    }
+  }
+  return options;
+}
+
+/**
+ * A text may be a secret, so only its type is shown.
+ *
+ * @param {unknown} value
+ */
+function shown(value) {
+  const hidden = value !== null && ["string", "object", "function"].includes(typeof value);
+  return hidden ? `of the type ${Object.prototype.toString.call(value).slice(8, -1)}` : String(value);
+}

@@ -1,0 +1,37 @@
+// The end user in the author of an entry (LEDGER.md, section End users).
+
+/**
+ * `principal` wrote the entry. It is an id or empty if there is an end user, and otherwise the whole author.
+ *
+ * @typedef {{principal: string, onBehalfOf?: string, reference?: string}} Author
+ */
+
+/**
+ * @param {string} author as the ledger has it
+ * @returns {Author}
+ */
+export function parseAuthor(author) {
+  const parts = /^([0-9a-f]{16}|)\/([^/#]+)(?:#(.+))?$/s.exec(author);
+  return parts ? { principal: parts[1], onBehalfOf: parts[2], reference: parts[3] } : { principal: author };
+}
+
+/**
+ * Whether a search finds an author. An id finds all that its principal has written, and never an end user.
+ *
+ * @param {string} author as the ledger has it
+ * @param {string} wanted an id, `USER`, `/USER` or `ID/USER`; the last two may end with `#REFERENCE`
+ */
+export function isAuthor(author, wanted) {
+  const [{ principal, onBehalfOf, reference }, asked] = [parseAuthor(author), parseAuthor(wanted)];
+  if (!onBehalfOf) {
+    return author === wanted;
+  }
+  if (!asked.onBehalfOf) {
+    return wanted === (/^[0-9a-f]{16}$/.test(wanted) ? principal : onBehalfOf);
+  }
+  return (
+    asked.onBehalfOf === onBehalfOf &&
+    (asked.principal || principal) === principal &&
+    (asked.reference ?? reference) === reference
+  );
+}

@@ -1,0 +1,38 @@
+"""The end user in the author of an entry (docs/LEDGER.md, section End users)."""
+
+import re
+from dataclasses import dataclass
+
+_ID = re.compile("[0-9a-f]{16}")
+_WITH_END_USER = re.compile(f"({_ID.pattern}|)/([^/#]+)(?:#(.+))?", re.DOTALL)
+
+
+@dataclass(frozen=True)
+class Author:
+    """Who wrote an entry, and on whose behalf. The ledger proves that the principal has named this user."""
+
+    principal: str = ""
+    """An id or empty if there is an end user, and otherwise the whole author."""
+    on_behalf_of: str | None = None
+    reference: str | None = None
+
+    @staticmethod
+    def parse(author: str | None) -> "Author":
+        """Reads the `author` of an entry or an event."""
+        parts = _WITH_END_USER.fullmatch(author or "")
+        return Author(parts[1], parts[2], parts[3]) if parts else Author(author or "")
+
+    def matches(self, wanted: str) -> bool:
+        """Whether `Client.diff` finds it with this `author`. An id never finds an end user."""
+        asked = Author.parse(wanted)
+        if self.on_behalf_of is None or asked.on_behalf_of is None:
+            is_user = self.on_behalf_of is not None and not _ID.fullmatch(wanted)
+            return wanted == (self.on_behalf_of if is_user else self.principal)
+        return self == Author(asked.principal or self.principal, asked.on_behalf_of, asked.reference or self.reference)
+
+
+def end_user_fields(author: Author) -> dict[str, object]:
+    return {"on_behalf_of": author.on_behalf_of, "reference": author.reference}
+
+
+NOBODY = Author()

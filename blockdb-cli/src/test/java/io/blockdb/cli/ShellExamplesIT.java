@@ -33,6 +33,9 @@ final class ShellExamplesIT {
     /** A line after the prompt, with its here-document. */
     private static final Pattern COMMAND = Pattern.compile("(?m)^\\$ (.*<< 'END'\n(?s:.*?)^END\n|.*\n)");
 
+    /** How a page names its program in Python, which a later command runs. */
+    private static final Pattern SAVED_AS = Pattern.compile("Save this as `(\\w+\\.py)`");
+
     /** What a terminal no longer shows: the progress bar of a command that was slow. */
     static final Pattern ERASED = Pattern.compile("[^\n]*\r\\e\\[K");
 
@@ -79,6 +82,15 @@ final class ShellExamplesIT {
             ports[i] = Ports.reserveForMember();
         }
         StringBuilder script = new StringBuilder(examples.get(0).atPort(PRELUDE, ports));
+        for (Example program : Example.of(page, "python")) {
+            Matcher name = SAVED_AS.matcher(Files.readString(Path.of("..", page)));
+            if (name.find()) {
+                Program.PYTHON_FOR_CLIENT.require();
+                Files.writeString(temp.resolve(name.group(1)), program.atPort(program.text(), ports));
+                script.append("export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="
+                        + Path.of("../clients/python/src").toAbsolutePath() + "\n");
+            }
+        }
         for (Example example : examples) {
             requirePrograms(example.text());
             String code = "{ :\n" + example.given() + "\n} > /dev/null\nprintf '" + NEXT + "'\n" + commands(example);

@@ -80,6 +80,21 @@ test("an admin creates a table, places a hold, and learns what a rule would eras
   await press(page, "Yes, change the rules");
   assert.match(await textOf(page), /visits .* Erased after 90 days/);
 
+  await submit(page, "Change the rules of visits", { require: "n > 0" });
+  await page.getByText("Requires n > 0").waitFor();
+  await assert.rejects(server.admin.put("ada", "{}", { table: "visits" }), { reason: "RULE_VIOLATED" });
+  await server.admin.put("k", "v", { table: "unplanned" });
+  await visit(page, "principals");
+  await press(page, "Tables");
+  await press(page, "Refuse unknown tables");
+  await press(page, "Refuse them");
+  assert.match(await page.locator("dialog").innerText(), /“unplanned” takes no more writes/);
+  await press(page, "Yes, refuse them");
+  await assert.rejects(server.admin.put("k", "v", { table: "typo" }), { reason: "NO_SUCH_TABLE" });
+  await press(page, "Allow unknown tables");
+  await press(page, "Allow them");
+  await server.admin.put("k", "v", { table: "typo" });
+
   await press(page, "Legal holds");
   assert.match(await submit(page, "Release case-17", { reason: "closed" }), /older than 90 days are erased/);
   await press(page, "Yes, release the hold");

@@ -4,14 +4,14 @@ import { adminCard, adminHeading, change, formButton } from "./admin.js";
 import { html } from "./lit/lit-html.js";
 import { address } from "./page.js";
 import { checkbox, selectField, stored } from "./parts.js";
-import { holdsOf, inWords, rulesOf, tablesOf } from "./revisions.js";
+import { holdsOf, inWords, rulesOf } from "./revisions.js";
 import { SEARCH_TIMEOUT } from "./server.js";
 import { counted, explained, visible } from "./text.js";
 
 /**
  * @typedef {import("./admin.js").Form} Form
  * @typedef {import("./page.js").Page} Page
- * @typedef {import("./revisions.js").Table} Table
+ * @typedef {import("./revisions.js").Table & {require?: string, declared?: boolean}} Table
  */
 
 const POLICIES = [
@@ -23,10 +23,14 @@ const POLICIES = [
 const periodField = (label, name, period = "") =>
   html`<label>${label} <input name=${name} value=${period} pattern="[0-9]+[ydhs]" title="A period such as 10y, 90d or 12h" /></label>`;
 
+/** @param {string} condition a field of a form has no line breaks */
+const oneLine = (condition) => condition.replace(/[\r\n]/g, " ");
+
 /** @param {Partial<Table>} table */
-const ruleFields = ({ proved = false, erasable = false, keep, erase_after }) => html`
+const ruleFields = ({ proved = false, erasable = false, keep, erase_after, require = "" }) => html`
   ${checkbox("Can prove that nothing is missing", "proved", proved)}
   ${checkbox("New values can be erased", "erasable", erasable)}
+  <label>New values must meet <input name="require" value=${oneLine(require)} placeholder="amount >= 0" autocapitalize="none" spellcheck="false" /></label>
   <div class="fields">${periodField("Keep values for", "keep", keep)} ${periodField("Erase values after", "erase_after", erase_after)}</div>
   <p class="soft">Write periods like 10y or 90d. An empty field means no rule.</p>`;
 
@@ -36,7 +40,7 @@ const ruleFields = ({ proved = false, erasable = false, keep, erase_after }) => 
  * @param {import("./admin.js").Field} field
  * @param {Partial<Table>} table
  */
-function changedRules(field, { proved = false, erasable = false, keep = "", erase_after = "off" }) {
+function changedRules(field, { proved = false, erasable = false, keep = "", erase_after = "off", require = "" }) {
   if (keep && !field("keep")) {
     throw new Error(`the table keeps values for ${inWords(keep)}, and nobody can remove that rule`);
   }
@@ -47,6 +51,7 @@ function changedRules(field, { proved = false, erasable = false, keep = "", eras
     erasable: ifChanged(Boolean(field("erasable")), erasable),
     keep: ifChanged(field("keep"), keep),
     erase_after: ifChanged(field("erase_after") || "off", erase_after),
+    require: ifChanged(field("require"), oneLine(require)),
   };
 }
 
@@ -80,7 +85,7 @@ const createForm = (page, tables) => ({
   content: html`<label>Name <input name="name" required autocapitalize="none" spellcheck="false" /></label>
     ${selectField("Its records", "policy", POLICIES)} ${ruleFields({ proved: true, erasable: true })}`,
   warnings(field) {
-    if (tables.some(({ name }) => name === field("name"))) {
+    if (tables.some(({ name, declared }) => declared && name === field("name"))) {
       throw new Error("a table with this name exists already: choose another name, or change its rules");
     }
     return [
@@ -111,14 +116,30 @@ function alterForm(page, table) {
   };
 }
 
+/** @type {(page: Page, tables: Table[], allowed: boolean) => Form} */
+const implicitForm = (page, tables, allowed) => ({
+  title: allowed ? "Refuse unknown tables" : "Allow unknown tables",
+  verb: allowed ? "Refuse them" : "Allow them",
+  content: html`<p>A write to a table that nobody has created ${allowed ? "now makes that table for ever" : "is now refused"}.</p>`,
+  warnings: () =>
+    tables
+      .filter(({ name, declared }) => allowed && !declared && name !== "default")
+      .map(({ name }) => html`“${stored(name)}” takes no more writes until you create it.`),
+  send: () => change(page, "implicit-tables", { body: { allowed: !allowed } }),
+});
+
 /** @type {import("./page.js").Open} */
 export async function open(page) {
-  const [tables, holds] = await Promise.all([tablesOf(page), holdsOf(page)]);
+  /** @type {Promise<{tables: Table[], implicit_tables?: boolean}>} */
+  const listed = page.db.request("tables", { signal: page.signal });
+  const [{ tables, implicit_tables: allowed = true }, holds] = await Promise.all([listed, holdsOf(page)]);
   const rows = tables.map((table) => [
     html`<a href=${address("table", { table: table.name })}>${stored(table.name)}</a>`,
-    html`<div class="row">${rulesOf(table, holds)}</div>`,
+    html`<div class="row">${rulesOf(table, holds)}
+      ${table.require ? html`<span class="tag">Requires ${stored(table.require)}</span>` : ""}</div>`,
     formButton(page, alterForm(page, table), "Change"),
   ]);
   return () => html`${adminHeading("Tables")}
-    ${adminCard("Tables", formButton(page, createForm(page, tables)), ["Name", "Rules"], rows)}`;
+    ${adminCard("Tables", formButton(page, createForm(page, tables)), ["Name", "Rules"], rows)}
+    <p>${formButton(page, implicitForm(page, tables, allowed))}</p>`;
 }

@@ -131,6 +131,7 @@ test("a member of a group needs no principal, and loses the rights with the grou
   await page.getByLabel("Name", { exact: true }).fill("IT");
   await page.getByLabel("Or a group").fill("it");
   await page.getByRole("button", { name: "Add the principal" }).click();
+  await page.getByRole("button", { name: "Yes, add the principal" }).click();
   await page.getByText("IT (groups: it)").waitFor();
   await page.getByText(`Ada Lovelace (subject ${SUBJECT})`).waitFor();
   await mustBeAccessible(page, "groups");

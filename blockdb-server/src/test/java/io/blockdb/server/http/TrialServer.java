@@ -194,9 +194,10 @@ public final class TrialServer implements AutoCloseable {
     /** Deleting an index needs no room, so its only call is for the database. */
     private static boolean writes(String method) {
         return WRITES.contains(method)
-                || StackWalker.getInstance()
-                        .walk(frames ->
-                                frames.anyMatch(frame -> frame.getMethodName().equals("define")));
+                || (!method.equals("majorityPolicy")
+                        && StackWalker.getInstance()
+                                .walk(frames -> frames.anyMatch(
+                                        frame -> frame.getMethodName().equals("define"))));
     }
 
     private static boolean fails(String method, Throwable thrown) {

@@ -418,9 +418,9 @@ export class Reads {
 
 /**
  * @param {Fields} page
- * @param {FindOptions} options
+ * @param {Pick<FindOptions, "onGaps">} options
  */
-function reportGaps(page, { onGaps }) {
+export function reportGaps(page, { onGaps }) {
   if (onGaps && page.has("gaps")) {
     const countOf = (/** @type {unknown} */ number) => Number(number) || 0;
     onGaps(

@@ -189,6 +189,8 @@ export interface DiffOptions extends ListOptions {
   author?: string;
   /** Some value that the record had in the period must meet this condition. */
   where?: string;
+  /** Takes the fields that `where` could not read in the values of each page, so that records may be missing. */
+  onGaps?: (gaps: Gap[]) => void;
   /** Leaves out the values, unless they are verified. */
   keysOnly?: boolean;
 }

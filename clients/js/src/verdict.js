@@ -2,6 +2,7 @@ const SENTENCES = {
   newest: "That an entry is the newest one is the server's word.",
   absent: "That the key is absent is the server's word.",
   complete: "That no row is missing is the server's word.",
+  gaps: "The condition could not compare some values, so records may be missing.",
   erasures: "That no further value was erased is the server's word.",
   expiry: "The time of the block, which decides what had expired, is the server's word.",
   withheld: "The server withholds a value, and proves no erasure.",

@@ -4,6 +4,7 @@ import { toBase64 } from "./codec.js";
 import { diffPages, fieldChanges, KINDS, keysOf, plainDiff } from "./diff.js";
 import { RefusedError, UnprovedError } from "./errors.js";
 import { Matcher, Row } from "./find/matcher.js";
+import { countersOf, gapsOf } from "./find/search.js";
 import { leaveTimeOpen, parseAt, proveMoment } from "./moment.js";
 import { rangeOf } from "./reads.js";
 import { Prover } from "./receipts.js";
@@ -87,6 +88,7 @@ class VerifiedDiff {
   #to;
   #options;
   #matcher;
+  #counters;
   #isProved = false;
 
   /**
@@ -101,12 +103,13 @@ class VerifiedDiff {
     this.#to = to;
     this.#options = options;
     this.#matcher = options.where?.trim() ? new Matcher({ where: options.where }) : undefined;
+    this.#counters = this.#matcher ? countersOf(this.#matcher) : [];
   }
 
   /** @param {DiffOptions} [filters] */
   async *#hints(filters) {
     const [from, to] = [this.#from, this.#to].map(({ state, time }) => state.at && `${state.at}@${Math.max(0, time)}`);
-    const asked = { ...this.#options, ...filters, from, to, keysOnly: true };
+    const asked = { ...this.#options, onGaps: undefined, verdict: undefined, ...filters, from, to, keysOnly: true };
     for await (const hint of plainDiff(this.#prover.trust.http, asked)) {
       // No receipt has a name, so the list would be empty.
       const wanted = asked.author ?? "";
@@ -134,7 +137,7 @@ class VerifiedDiff {
     this.#prover.verdict.unproved.add("newest").add("complete");
     /** @type {RecordChange | undefined} */
     let previous;
-    for await (const hint of this.#hints()) {
+    for await (const hint of this.#hints({ onGaps: this.#options.onGaps, verdict: this.#prover.verdict })) {
       if (!fits(hint, previous)) {
         throw new UnprovedError("the server lists a key that was not asked for, or is out of order");
       }
@@ -181,6 +184,11 @@ class VerifiedDiff {
         const change = await this.#derive(key, await sequencesOf(proved.history(key, asked)), hasErasure);
         yield* change ? [change] : [];
       }
+    }
+    const gaps = gapsOf(this.#counters);
+    if (gaps.length > 0) {
+      this.#prover.verdict.unproved.add("gaps");
+      this.#options.onGaps?.(gaps);
     }
   }
 
@@ -245,9 +253,16 @@ class VerifiedDiff {
       (!kinds?.length || kinds.includes(event.kind)) && (author === undefined || isAuthor(event.author, author));
     /** @type {(entry: Entry) => boolean | undefined} A withheld value must not hide a record. */
     const matches = ({ value, state }) => (value ? this.#matcher?.matches(new Row(value)) : state === "withheld");
-    return record.events.some(isWanted) && (!this.#matcher || record.values.some(matches))
-      ? record.change(key)
-      : undefined;
+    if (!record.events.some(isWanted)) {
+      return undefined;
+    }
+    for (const { value } of this.#matcher ? record.values.filter(({ state }) => state !== "withheld") : []) {
+      const row = new Row(value);
+      for (const counter of this.#counters) {
+        counter.count(row);
+      }
+    }
+    return !this.#matcher || record.values.some(matches) ? record.change(key) : undefined;
   }
 }
 

@@ -84,6 +84,32 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     });
   }
 
+  test("all readers of a filter report the same gaps", async (context) => {
+    const { url, keys } = await single;
+    const asked = { table: "gaps", where: "n > 1" };
+    const [plain, ...checking] = [{}, { keys }, { keys, proved: true }].map((options) => new BlockDb(url, options));
+    await plain.createTable(asked.table, { policy: "versioned", proved: true });
+    for (const [key, value] of ['{"n":2}', '{"n":"3"}', "{}"].entries()) {
+      await plain.put(String(key), value, { table: asked.table });
+    }
+    const gaps: unknown[] = [];
+    const onGaps = (found: unknown[]) => gaps.push(...found);
+    await all(plain.find({ ...asked, onGaps }));
+    await all(plain.diff({ ...asked, onGaps }));
+    await plain.diffTotals({ ...asked, onGaps });
+    for (const db of checking) {
+      const verdict = new Verdict();
+      assert.equal((await all(db.diff({ ...asked, onGaps, verdict }))).length, 1);
+      assert.ok(verdict.unproved.has("gaps"));
+    }
+    assert.deepEqual(gaps, Array(5).fill({ field: "n", missing: 1, unreadable: 1 }));
+
+    const older = await Front.start(context, url);
+    older.alter("/diff", (body) => JSON.stringify({ ...JSON.parse(body), gaps: undefined }));
+    assert.equal((await all(new BlockDb(older.url, { keys }).diff(asked))).length, 1);
+    await assert.rejects(all(new BlockDb(older.url).diff({ ...asked, onGaps })), /upgrade the server/);
+  });
+
   test("a server can hide a change only from a list that is its word", async (context) => {
     const { url, keys } = await single;
     const asked = { table: "hidden", from: await history(url, "hidden") };

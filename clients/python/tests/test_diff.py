@@ -64,3 +64,16 @@ def test_plain_verified_and_proved_calls_agree(server: Server, keys: str, db: bl
                 then: dict[str, Any] = {"table": name, "at": closed.timestamp, "since_expired": shown, "verify": verify}
                 assert (b"expired" in [entry.key for entry in client.scan(page_size=2, **then)]) == shown
                 assert bool(client.get("expired", **then)) == shown
+
+
+def test_all_readers_of_a_filter_report_the_same_gaps(db: blockdb.Client, name: str) -> None:
+    db.batch(blockdb.Put(str(i), value, table=name) for i, value in enumerate(['{"n":2}', '{"n":"3"}', "{}"]))
+    gaps: list[blockdb.Gap] = []
+    question: dict[str, Any] = {"table": name, "where": "n > 1", "on_gaps": gaps.extend}
+    verdict = blockdb.Verdict()
+    for verify in (True, False):
+        assert len(list(db.find(verify=verify, **question))) == 1
+        assert len(list(db.diff(verify=verify, verdict=verdict if verify else None, **question))) == 1
+    db.diff_totals(verify=False, **question)
+    assert gaps == [blockdb.Gap("n", missing=1, unreadable=1)] * 5
+    assert "gaps" in verdict.unproved

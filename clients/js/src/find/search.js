@@ -64,8 +64,12 @@ function combined({ role }, before, cell) {
 
 /** Counts the entries in which one use of a field finds nothing, or something that it cannot use. */
 class GapCounter {
-  /** @param {Field} field */
-  constructor(field) {
+  /**
+   * @param {Field} field
+   * @param {string} types those that a condition compares; empty for any
+   */
+  constructor(field, types = "") {
+    this.types = types;
     /** @type {Gap} */
     this.gap = { field: field.name, missing: 0, unreadable: 0 };
     this.field = field;
@@ -75,11 +79,20 @@ class GapCounter {
    * @param {Row} row
    * @param {boolean} usable
    */
-  count(row, usable) {
+  count(row, usable = row.valuesIn(this.field).some(({ encoded }) => !this.types || this.types.includes(encoded[0]))) {
     if (!usable) {
       this.gap[row.nodesIn(this.field).length === 0 ? "missing" : "unreadable"]++;
     }
   }
+}
+
+/** @param {Matcher} matcher */
+export const countersOf = ({ uses }) => [...uses.values()].map(({ field, types }) => new GapCounter(field, types));
+
+/** @param {GapCounter[]} counters */
+export function gapsOf(counters) {
+  const gaps = counters.map(({ gap }) => gap).filter(({ missing, unreadable }) => missing + unreadable > 0);
+  return gaps.filter(({ field }, i) => gaps.findIndex((gap) => gap.field === field) === i);
 }
 
 class Groups {
@@ -160,17 +173,16 @@ class Groups {
 export async function search(entries, options = {}) {
   const matcher = new Matcher(checked("search", options));
   const groups = new Groups(options);
-  const uses = [...matcher.uses.values()].map(({ field, types }) => ({ counter: new GapCounter(field), types }));
-  const counters = [...uses.map(({ counter }) => counter), ...groups.counters];
+  const uses = countersOf(matcher);
+  const counters = [...uses, ...groups.counters];
   const found = [];
   for await (const entry of entries) {
     if (entry.state === "withheld" && (counters.length > 0 || options.where?.trim())) {
       throw missingValue(entry);
     }
     const row = new Row(entry.value);
-    for (const { counter, types } of uses) {
-      const usable = row.valuesIn(counter.field).some(({ encoded }) => types === "" || types.includes(encoded[0]));
-      counter.count(row, usable);
+    for (const counter of uses) {
+      counter.count(row);
     }
     if (!matcher.matches(row)) {
       continue;
@@ -184,10 +196,5 @@ export async function search(entries, options = {}) {
     }
   }
   found.sort((one, other) => byText(one.place, other.place) || compare(one.entry.key, other.entry.key));
-  const gaps = counters.map(({ gap }) => gap).filter(({ missing, unreadable }) => missing + unreadable > 0);
-  return {
-    entries: found.map(({ entry }) => entry),
-    groups: groups.all(),
-    gaps: gaps.filter(({ field }, i) => gaps.findIndex((gap) => gap.field === field) === i),
-  };
+  return { entries: found.map(({ entry }) => entry), groups: groups.all(), gaps: gapsOf(counters) };
 }

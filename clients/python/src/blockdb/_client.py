@@ -23,6 +23,7 @@ from ._model import (
     Entry,
     Erasure,
     Group,
+    OnGaps,
     Policy,
     Put,
     Table,
@@ -357,20 +358,22 @@ class Client:
         at: At | None = None,
         since_expired: bool = False,
         page_size: int | None = None,
+        on_gaps: OnGaps | None = None,
         verify: bool | None = None,
         verdict: Verdict | None = None,
     ) -> Iterator[Entry]:
         """The entries whose JSON values fit conditions such as `total >= 1000`. Use `quote` for input from users.
 
         It is not proved that the list is complete or in order, or that its entries fit the conditions.
+        `on_gaps` learns of the entries in which a field was missing or of another type.
         """
         asked, prover = Asked.of(at, since_expired), self._prover(verify, verdict)
         query: dict[str, object] = {"where": where, "order": order, "scan_limit": scan_limit, "limit": page_size}
         if prover and self._proved:
             raise unprovable("find", "scan a prefix, or pass verify=False")
         if prover:
-            return VerifiedRead(prover, table, asked).find(query)
-        return self._plain.select("find", Range(table), asked.query, query)
+            return VerifiedRead(prover, table, asked, on_gaps).find(query)
+        return PlainReads(self._transport, on_gaps).select("find", Range(table), asked.query, query)
 
     def groups(
         self,
@@ -409,6 +412,7 @@ class Client:
         scan_limit: int | None = None,
         at: At | None = None,
         since_expired: bool = False,
+        on_gaps: OnGaps | None = None,
         verify: bool | None = None,
     ) -> int:
         """How many entries `find` or `scan` would give. Nothing is proved, so with keys it needs `verify=False`."""
@@ -422,7 +426,9 @@ class Client:
         elif scan_limit is not None:
             raise ValueError("scan_limit bounds a search: pass conditions, or leave it out")
         route, moment = "scan" if where is None else "find", Asked.of(at, since_expired).query
-        return sum(self._plain.pages(route, query, moment, lambda page: [page.required("count", int)]))
+        return sum(
+            PlainReads(self._transport, on_gaps).pages(route, query, moment, lambda page: [page.required("count", int)])
+        )
 
     def history(
         self,
@@ -458,6 +464,7 @@ class Client:
         author: str | None = None,
         where: str | None = None,
         page_size: int | None = None,
+        on_gaps: OnGaps | None = None,
         verify: bool | None = None,
         verdict: Verdict | None = None,
     ) -> Iterator[RecordChange]:
@@ -465,7 +472,7 @@ class Client:
 
         A record is listed if it has an event of one of the `kinds` by the `author`, and if some value that it had in
         the period fits `where`. `author` is a principal or an end user, as in `Author.matches`.
-        Only a client with `proved=True` proves that the list is complete.
+        Only a client with `proved=True` proves that the list is complete. `on_gaps` is as in `find`.
         """
         period = None if since is None else Asked.of(since), Asked.of(until)
         query = DiffQuery(Range.of(table, prefix), *period, tuple(map(to_kind, kinds)), author, where, page_size)
@@ -475,7 +482,11 @@ class Client:
                 raise unprovable("conditions", "test the values yourself, or pass verify=False")
             self._proved.locate_transactions()
             return VerifiedDiff(prover, query, proved=True).complete(self._proved)
-        return VerifiedDiff(prover, query, proved=False).listed() if prover else query.changes(self._plain, {})
+        return (
+            VerifiedDiff(prover, query, proved=False, on_gaps=on_gaps).listed()
+            if prover
+            else query.changes(PlainReads(self._transport, on_gaps), {})
+        )
 
     def diff_totals(
         self,
@@ -488,13 +499,14 @@ class Client:
         author: str | None = None,
         where: str | None = None,
         sum: str | None = None,
+        on_gaps: OnGaps | None = None,
         verify: bool | None = None,
     ) -> DiffTotals:
         """Counts the records of `diff`, and adds up fields before and after. With keys it needs `verify=False`."""
         self._check_may_believe("a count or a sum", verify)
         period = None if since is None else Asked.of(since), Asked.of(until)
         query = DiffQuery(Range.of(table, prefix), *period, tuple(map(to_kind, kinds)), author, where)
-        return query.totals(self._plain, sum)
+        return query.totals(PlainReads(self._transport, on_gaps), sum)
 
     def watch(
         self,

@@ -2,7 +2,7 @@
 
 import json
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
@@ -32,6 +32,7 @@ _SENTENCES = {
     "absent": "That the key is absent is the server's word.",
     "complete": "That no row is missing is the server's word.",
     "matches": "That the rows fit the conditions and the order is the server's word.",
+    "gaps": "The conditions could not compare some values, so records may be missing.",
     "erasures": "That no further value was erased is the server's word.",
     "expiry": "The time of the block, which decides what had expired, is the server's word.",
     "withheld": "The server withholds a value, and proves no erasure.",
@@ -169,6 +170,10 @@ class Gap:
     field: str
     missing: int
     unreadable: int
+
+
+OnGaps = Callable[[tuple[Gap, ...]], object]
+"""Takes the gaps of each page that has some."""
 
 
 @dataclass(frozen=True)
@@ -309,11 +314,15 @@ def read_erasure(fields: Fields) -> Erasure:
     )
 
 
-def read_groups(page: Fields) -> list[Group]:
-    gaps = tuple(
+def read_gaps(page: Fields) -> tuple[Gap, ...]:
+    return tuple(
         Gap(gap.required("field", str), gap.required("missing", int), gap.required("unreadable", int))
         for gap in (page.objects("gaps") if "gaps" in page else ())
     )
+
+
+def read_groups(page: Fields) -> list[Group]:
+    gaps = read_gaps(page)
     return [
         Group(
             each.required("count", int),

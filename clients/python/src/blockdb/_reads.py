@@ -5,19 +5,19 @@ from itertools import takewhile
 from typing import TypeVar
 
 from ._listing import Page, Range, paged, with_values
-from ._model import Entry, read_entry, read_found
+from ._model import Entry, Gap, OnGaps, Verdict, read_entry, read_found, read_gaps
 from ._moment import Asked, Moment
 from ._prover import Prover, as_answer, exists, in_order, unproved
 from ._transport import Transport
 from ._wire import Fields, Request, about_key, unless_absent
-from .errors import ErasedError, UnprovedError
+from .errors import ErasedError, MalformedAnswerError, UnprovedError
 
 T = TypeVar("T")
 
 
 class PlainReads:
-    def __init__(self, transport: Transport) -> None:
-        self._transport = transport
+    def __init__(self, transport: Transport, on_gaps: OnGaps | None = None, verdict: Verdict | None = None) -> None:
+        self._transport, self._on_gaps, self._verdict = transport, on_gaps, verdict
 
     def get(self, table: str, key: bytes, at: dict[str, object]) -> Entry | None:
         request = about_key("get", table, key, **at)
@@ -26,10 +26,21 @@ class PlainReads:
     def pages(
         self, route: str, query: dict[str, object], at: dict[str, object], read: Callable[[Fields], list[T]]
     ) -> Iterator[T]:
+        def read_page(page: Fields) -> tuple[list[T], str | None, tuple[Gap, ...] | None]:
+            silent = "gaps" not in page and str(query.get("where") or "").strip()
+            return read(page), page.optional("cursor", str), None if silent else read_gaps(page)
+
         def fetch(cursor: str | None) -> tuple[list[T], str | None]:
             place = {"cursor": cursor} if cursor else at  # A cursor contains its moment.
             request = Request(route, {**query, **place})
-            return self._transport.call(request, lambda page: (read(page), page.optional("cursor", str)))
+            items, cursor, gaps = self._transport.call(request, read_page)
+            if gaps is None and self._on_gaps:
+                raise MalformedAnswerError("the server does not say what it could not compare: upgrade the server")
+            if gaps != () and self._verdict:
+                self._verdict.unproved.add("gaps")
+            if gaps and self._on_gaps:
+                self._on_gaps(gaps)
+            return items, cursor
 
         return paged(fetch)
 
@@ -53,9 +64,9 @@ class PlainReads:
 class VerifiedRead:
     """One call. Each entry of its answer is built from a receipt, and compared with the question."""
 
-    def __init__(self, prover: Prover, table: str, asked: Asked) -> None:
+    def __init__(self, prover: Prover, table: str, asked: Asked, on_gaps: OnGaps | None = None) -> None:
         self._prover = prover
-        self._plain = PlainReads(prover.trust.transport)
+        self._plain = PlainReads(prover.trust.transport, on_gaps)
         self._table = table
         self._asked = asked
 

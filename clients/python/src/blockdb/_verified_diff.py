@@ -8,7 +8,7 @@ from datetime import datetime
 from ._author import Author
 from ._diff import ChangeEvent, ChangeKind, DiffQuery, RecordChange
 from ._listing import Range
-from ._model import EPOCH, Entry, now, to_time
+from ._model import EPOCH, Entry, OnGaps, now, to_time
 from ._moment import Asked, Moment, leave_time_open
 from ._prover import Prover, exists
 from ._reads import PlainReads
@@ -22,10 +22,10 @@ EVENTS_MAX = 100
 class VerifiedDiff:
     """One call. It begins with the proofs of its two moments."""
 
-    def __init__(self, prover: Prover, query: DiffQuery, *, proved: bool) -> None:
+    def __init__(self, prover: Prover, query: DiffQuery, *, proved: bool, on_gaps: OnGaps | None = None) -> None:
         self._prover, self._query, self._table = prover, query, query.keys.table
         self._proved = proved
-        self._plain = PlainReads(prover.trust.transport)
+        self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict)
         since = query.since or Asked(time=EPOCH)
         try:
             self._start = self._moment(since) if query.since else None

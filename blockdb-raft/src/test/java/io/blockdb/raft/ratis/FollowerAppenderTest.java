@@ -2,6 +2,7 @@ package io.blockdb.raft.ratis;
 
 import static io.blockdb.raft.ratis.PatchedGroup.await;
 import static io.blockdb.raft.ratis.PatchedGroup.disk;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AwaitForSignal;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,6 +79,15 @@ class FollowerAppenderTest {
         signal.signal();
 
         assertTrue(signal.await(1, TimeUnit.MILLISECONDS));
+    }
+
+    /** Without a new entry, the follower refuses only heartbeats, and Ratis would keep its place for ever. */
+    @Test
+    void aFollowerThatHasLostConfirmedEntriesGetsThemAgain() throws IOException {
+        long lost = group.propose(leader, 1);
+        await("the follower confirms the entry", () -> appender.getFollower().getMatchIndex() == lost);
+
+        assertEquals(lost, appender.getNextIndexForInconsistency(RaftLog.INVALID_LOG_INDEX, lost));
     }
 
     /** Ratis asks for a heartbeat whenever it wakes up while a request is under way. */

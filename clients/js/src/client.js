@@ -114,15 +114,36 @@ export class BlockDb {
    * Creates a table. Creating it again with the same properties has no effect.
    *
    * @param {string} name
-   * @param {Pick<Table, "policy"> & { erasable?: boolean; proved?: boolean } & CallOptions} options
+   * @param {Pick<Table, "policy"> & { erasable?: boolean; proved?: boolean; require?: string } & CallOptions} options
    * @returns {Promise<Table>}
    */
   async createTable(name, options) {
     checked("createTable", options);
-    return this.#writes.createTable(
-      { name, policy: options.policy, erasable: options.erasable ?? false, proved: options.proved },
-      options.signal,
-    );
+    const { policy, erasable = false, proved, require, signal } = options;
+    return this.#writes.createTable({ name, policy, erasable, proved, require }, signal);
+  }
+
+  /**
+   * Sets what a table requires of later values. Others are refused with the reason `RULE_VIOLATED`. Only admins may.
+   *
+   * @param {string} name
+   * @param {string} condition as in `find`; empty for no rule
+   * @param {CallOptions} [options]
+   * @returns {Promise<Table>}
+   */
+  async setRule(name, condition, options = {}) {
+    return this.#writes.setRule(name, condition, checked("setRule", options).signal);
+  }
+
+  /**
+   * Sets whether tables that were not created take writes. Only admins may.
+   *
+   * @param {boolean} allowed
+   * @param {CallOptions} [options]
+   * @returns {Promise<void>}
+   */
+  async setImplicitTables(allowed, options = {}) {
+    return this.#writes.setImplicitTables(allowed, checked("setImplicitTables", options).signal);
   }
 
   /**

@@ -309,6 +309,8 @@ export interface Table {
   erasable: boolean;
   /** Whether it has proofs of state. */
   proved: boolean;
+  /** The condition that new values must meet, if there is one. */
+  require?: string;
 }
 
 export interface TransactOptions extends VerifiedOptions, EndUserOptions {

@@ -219,7 +219,7 @@ export class Writes {
    */
   async #send(call, read) {
     const ledger = (await this.#trust?.given())?.ids[0];
-    return this.#http.json({ ...call, query: { ledger }, write: "repeatable" }, read);
+    return this.#http.json({ ...call, query: { ledger }, write: call.write ?? "repeatable" }, read);
   }
 
   /**
@@ -268,6 +268,27 @@ export class Writes {
   }
 
   /**
+   * A late repetition could undo what somebody else has set, so this is sent once.
+   *
+   * @param {string} name
+   * @param {string} require
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Table>}
+   */
+  setRule(name, require, signal) {
+    const path = `tables/${encodeURIComponent(name)}`;
+    return this.#send({ path, body: { require }, signal, write: "once" }, (altered) => this.#learn(altered));
+  }
+
+  /**
+   * @param {boolean} allowed
+   * @param {AbortSignal} [signal]
+   */
+  setImplicitTables(allowed, signal) {
+    return this.#send({ path: "implicit-tables", body: { allowed }, signal, write: "once" }, () => {});
+  }
+
+  /**
    * @param {Fields} fields
    * @returns {Table}
    */
@@ -275,6 +296,7 @@ export class Writes {
     const name = fields.text("name");
     const policy = /** @type {Table["policy"]} */ (fields.text("policy", /^(write-once|versioned)$/));
     this.#policies.set(name, policy);
-    return { name, policy, erasable: fields.all.erasable === true, proved: fields.all.proved === true };
+    const rule = fields.all.require === undefined ? {} : { require: fields.text("require") };
+    return { name, policy, erasable: fields.all.erasable === true, proved: fields.all.proved === true, ...rule };
   }
 }

@@ -22,7 +22,7 @@ describe("input", { timeout: 120_000 }, () => {
     const before: Record<string, unknown[]> = {
       ...{ put: ["k", "v"], delete: ["k"], batch: [[]], transact: [() => {}], createTable: ["t"] },
       ...{ setProved: ["t", true], get: ["k"], history: ["k"], receipt: ["k"], bundle: ["id"] },
-      ...{ request: ["tables"], requestText: ["tables"] },
+      ...{ request: ["tables"], requestText: ["tables"], setRule: ["t", "n > 0"], setImplicitTables: [true] },
     };
     for (const method of Object.getOwnPropertyNames(BlockDb.prototype).filter((name) => name !== "constructor")) {
       const given = before[method] ?? [];

@@ -21,6 +21,14 @@ describe("a server for a test", { timeout: 120_000 }, () => {
       const { db, url } = await startWith(inner, "BLOCKDB_AUTH_ENABLED", "true");
       assert.equal(await db.get("key"), undefined);
       await db.put("key", "value");
+      await inner.test("may change the rules of all tables", async () => {
+        assert.equal((await db.createTable("t", { policy: "versioned", require: "n > 0" })).require, "n > 0");
+        await db.setImplicitTables(false);
+        await assert.rejects(db.put("k", "{}", { table: "t" }), { reason: "RULE_VIOLATED" });
+        await assert.rejects(db.put("k", "{}", { table: "typo" }), { reason: "NO_SUCH_TABLE" });
+        assert.equal((await db.setRule("t", "")).require, undefined);
+        await db.put("k", "{}", { table: "t" });
+      });
       address = url;
     });
     await assert.rejects(new BlockDb(address, { retryFor: 0 }).get("key"), { name: /Unreachable|Connect/ });

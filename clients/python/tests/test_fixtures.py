@@ -5,6 +5,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
+import blockdb
 from support import ENVIRONMENT
 
 TESTS = """
@@ -29,6 +32,18 @@ def test_each_test_gets_an_empty_server_without_the_settings_of_the_machine(tmp_
     done = run_pytest(tmp_path, BLOCKDB_AUTH_ENABLED="true")
     assert "2 passed" in done.stdout, done.stdout
     assert list((tmp_path / "tmp").glob("blockdb*")) == []
+
+
+def test_a_server_of_its_own_lets_a_test_change_the_rules(blockdb_client: blockdb.Client) -> None:
+    db = blockdb_client
+    assert db.create_table("t", require="n > 0").require == "n > 0"
+    db.set_implicit_tables(False)
+    for table, reason in ("t", "RULE_VIOLATED"), ("typo", "NO_SUCH_TABLE"):
+        with pytest.raises(blockdb.RefusedError) as refused:
+            db.put("k", "{}", table=table)
+        assert refused.value.reason == reason
+    assert db.set_rule("t", "").require == ""
+    db.put("k", "{}", table="t")
 
 
 def test_a_server_that_does_not_start_says_why(tmp_path: Path) -> None:

@@ -267,16 +267,32 @@ class Client:
         return self._writer.tables()
 
     def create_table(
-        self, name: str, *, policy: Policy = "write-once", erasable: bool = False, proved: bool = False
+        self,
+        name: str,
+        *,
+        policy: Policy = "write-once",
+        erasable: bool = False,
+        proved: bool = False,
+        require: str = "",
     ) -> Table:
         """Creates a table. Creating it again with the same properties has no effect."""
         body: dict[str, object] = {"name": name, "policy": policy, "erasable": erasable, "proved": proved}
-        return self._transport.call(self._writer.request("tables", body), read_table)
+        return self._transport.call(self._writer.request("tables", body | {"require": require or None}), read_table)
 
     def set_proved(self, table: str, proved: bool = True) -> Table:
         """Switches a table's proofs of state on or off. The server reads its entries in the background."""
         request = self._writer.request(f"tables/{escaped(table)}", {"proved": proved})
         return self._transport.call(replace(request, whole_body=True), read_table)
+
+    def set_rule(self, table: str, condition: str) -> Table:
+        """Sets what later values must meet, as in `find`; "" for nothing. Others get the reason `RULE_VIOLATED`."""
+        request = self._writer.request(f"tables/{escaped(table)}", {"require": condition})
+        return self._transport.call(replace(request, repeat=Repeat.UNSAFE_WRITE), read_table)
+
+    def set_implicit_tables(self, allowed: bool) -> None:
+        """Sets whether tables that were not created take writes."""
+        request = self._writer.request("implicit-tables", {"allowed": allowed})
+        self._transport.call(replace(request, repeat=Repeat.UNSAFE_WRITE, whole_body=True), bool)
 
     def create_index(self, table: str, name: str, fields: str, *, unique: bool = False) -> None:
         """Declares an index for `find` on fields such as `customer.id, date:desc`. The table must exist."""

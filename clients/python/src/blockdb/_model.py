@@ -198,6 +198,8 @@ class Table:
     erasable: bool
     proved: bool = False
     """Whether it gives the proofs of state that a client with `proved=True` needs."""
+    require: str = ""
+    """The condition that new values must meet. It is empty if there is none."""
 
 
 @checked
@@ -336,4 +338,5 @@ def read_groups(page: Fields) -> list[Group]:
 
 def read_table(fields: Fields) -> Table:
     name, policy = fields.required("name", str), fields.required("policy", str)
-    return Table(name, policy, fields.required("erasable", bool), bool(fields.optional("proved", bool)))
+    erasable, proved = fields.required("erasable", bool), bool(fields.optional("proved", bool))
+    return Table(name, policy, erasable, proved, fields.optional("require", str) or "")

@@ -120,8 +120,8 @@ public final class TrialServer implements AutoCloseable {
                         return new NodeStatus(state(thrown), "it was told to fail");
                     }
                     if (thrown != null && (writesOnly ? writes(method.getName()) : fails(method.getName(), thrown))) {
-                        throw writesOnly && method.getName().equals("database")
-                                ? new UncheckedIOException((IOException) thrown)
+                        throw writesOnly && method.getName().equals("database") && thrown instanceof IOException checked
+                                ? new UncheckedIOException(checked)
                                 : thrown;
                     }
                     if (changesMembers && MEMBERSHIP.contains(method.getName())) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.TablePolicy;
 import io.blockdb.raft.RaftMember;
 import java.io.IOException;
 import java.util.List;
@@ -18,7 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>Threading: any thread.
  */
 final class Clients {
-    static final TableName TABLE = TableName.DEFAULT;
+    /** It keeps versions. A table that takes each key once would swallow a repeated write. */
+    static final TableName TABLE = TableName.of("writes");
 
     private final Cluster cluster;
     private final AtomicInteger keys = new AtomicInteger();
@@ -76,6 +78,10 @@ final class Clients {
             }
         });
         return result;
+    }
+
+    CompletableFuture<Boolean> createTable(Node node, int shard) {
+        return send("a table", node, shard, member -> member.database().createTable(TABLE, TablePolicy.VERSIONED, false));
     }
 
     CompletableFuture<Boolean> write(Node node, int shard, int bytes) {

@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The members of one cluster with their rules and clients. It serves for several runs, because forming it costs more than a
@@ -29,11 +28,6 @@ final class Cluster {
     final Trace trace = new Trace();
     final Rules rules = new Rules(trace);
     final Clients clients = new Clients(this);
-
-    /** How many requests with entries the followers have confirmed to the direct appender, and to that of Ratis. */
-    final AtomicLong confirmedDirectly = new AtomicLong();
-
-    final AtomicLong confirmedToRatis = new AtomicLong();
 
     private final Path directory;
     private final List<Node> nodes = new CopyOnWriteArrayList<>();
@@ -86,10 +80,6 @@ final class Cluster {
 
     void begin(Faults ofRun) {
         faults = ofRun;
-    }
-
-    void countConfirmed(boolean directly) {
-        (directly ? confirmedDirectly : confirmedToRatis).incrementAndGet();
     }
 
     /** One of some nodes that takes itself for the leader of shard 0; null if none does. */

@@ -27,6 +27,7 @@ final class Faults {
     /** What the faults have begun: holds and restarts. */
     private final List<CompletableFuture<?>> effects = new ArrayList<>();
 
+    private final List<CompletableFuture<Void>> heldAppends = new CopyOnWriteArrayList<>();
     private final List<Cut> cuts = new CopyOnWriteArrayList<>();
     private boolean ended;
 
@@ -85,6 +86,9 @@ final class Faults {
             planned.remove(fault);
             events.clear();
             effects.add(effect);
+            if (kind == Event.Kind.ACCEPTED) {
+                heldAppends.add(effect);
+            }
         }
         CompletableFuture<?> unused = strike(fault.type(), node, peer).whenComplete((done, e) -> effect.complete(null));
         return new Verdict(fault.type(), fault.type() == Fault.Type.HOLD ? effect : Verdict.PASS.release);
@@ -140,6 +144,11 @@ final class Faults {
 
     boolean hasSeen(String name, Node node) {
         return count(name, node) > 0;
+    }
+
+    /** Ends the holds between a check of the term and an append early. */
+    void resumeAppends() {
+        heldAppends.forEach(hold -> hold.complete(null));
     }
 
     /** Whether no hold and no restart is under way. */

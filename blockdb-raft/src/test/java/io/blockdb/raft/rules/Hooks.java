@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.TransferLeadership;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogBase;
@@ -36,6 +37,8 @@ import org.apache.ratis.util.AwaitForSignal;
  */
 public final class Hooks {
     private static final Map<Channel, OpenFile> OPEN = Collections.synchronizedMap(new WeakHashMap<>());
+
+    private static final StackWalker CALLERS = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     private record OpenFile(Incarnation owner, Disk.Inode inode) {}
 
@@ -146,12 +149,11 @@ public final class Hooks {
 
     // ---- Ratis
 
-    /** Small buffers make a start cheap, and with a short timeout Ratis repeats a request that is held. */
+    /** Small buffers make a start cheap. */
     public static RaftServer.Builder setProperties(RaftServer.Builder builder, RaftProperties properties) {
         properties.set("raft.server.log.preallocated.size", "4KB");
         properties.set("raft.server.log.appender.buffer.byte-limit", "1MB");
         properties.set("raft.server.log.write.buffer.size", "1025KB");
-        properties.set("raft.server.rpc.request.timeout", "1s");
         return builder.setProperties(properties);
     }
 
@@ -178,11 +180,24 @@ public final class Hooks {
         return true;
     }
 
+    /**
+     * A leader that hands over takes another path if its request has failed before it looks. That is a race of two threads, which
+     * the looking one loses here unless a fault holds the request.
+     */
+    public static boolean isCompletedExceptionally(CompletableFuture<?> request) {
+        if (CALLERS.getCallerClass() == TransferLeadership.class) {
+            request.handle((answer, failure) -> true)
+                    .completeOnTimeout(false, 1, TimeUnit.SECONDS)
+                    .join();
+        }
+        return request.isCompletedExceptionally();
+    }
+
     /** The thread of an appender calls this once in each round. */
     public static boolean await(AwaitForSignal signal, long time, TimeUnit unit) throws InterruptedException {
         Incarnation owner = Incarnation.named(Thread.currentThread().getName());
         if (owner != null && owner.isAlive()) {
-            owner.rules().appenderLooped();
+            owner.rules().appenderWaits(time);
         }
         return signal.await(time, unit);
     }

@@ -31,8 +31,19 @@ final class RaftRulesTest {
             "return-one-down+hold:log-truncate@leader#1",
             // A member confirms what it has found unsynced at its start.
             "write+kill:log-sync@leader#1",
+            "write-one-down+restart:log-sync@f1#1+break:propose@leader#1",
             // A follower votes between its check of the term and its append.
-            "rival+hold:accepted@f1#1");
+            "rival+hold:accepted@f1#1",
+            // A follower confirms a repeated entry while its sync still runs.
+            "write-one-down+hold:log-sync@f1#1",
+            // A member proposes a write again whose block it has fetched.
+            "transfer",
+            // A new leader waits for ever for its first answer.
+            "election+break:append-answer@f2#1",
+            // A new member does not vote before it hears that it was added.
+            "add-one-down+restart:log-sync@leader#1",
+            // A leader takes no writes after a handover that has failed at once.
+            "handover+break:nominate@f1#1");
 
     /** Cases by seed: a scenario without a fault, then with one, and then with a second one that follows it. */
     @Test

@@ -161,7 +161,6 @@ final class ReceiverGate implements ServerInterceptor {
                         && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS
                         && owner.isAlive()) {
                     owner.rules().confirmed(owner.node, append);
-                    owner.node.cluster.countConfirmed(headers.containsKey(SenderGate.CALLER));
                 }
             } else if (answer instanceof RequestVoteReplyProto reply
                     && request instanceof RequestVoteRequestProto vote) {

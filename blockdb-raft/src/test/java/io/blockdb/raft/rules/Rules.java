@@ -23,10 +23,10 @@ import org.apache.ratis.util.ProtoUtils;
  * <p>Threading: any thread.
  */
 final class Rules {
-    /** An appender that sleeps makes a few dozen rounds between two heartbeats. A busy machine only lowers that number. */
-    private static final int IDLE_ROUNDS_MAX = 5_000;
+    /** An appender leaves out its sleep only if it has something to send. A race may take that away once or twice. */
+    private static final int IDLE_ROUNDS_MAX = 200;
 
-    /** The rounds of this thread's appender since it has sent something. */
+    /** The rounds of this thread's appender since it has slept or sent something. */
     private static final ThreadLocal<int[]> IDLE_ROUNDS = ThreadLocal.withInitial(() -> new int[1]);
 
     private final Map<String, Group> groups = new HashMap<>();
@@ -98,6 +98,11 @@ final class Rules {
         Map<Rule, Long> taken = new EnumMap<>(checks);
         checks.clear();
         return taken;
+    }
+
+    /** How many entries are committed in all groups. */
+    synchronized int commits() {
+        return groups.values().stream().mapToInt(group -> group.committed.size()).sum();
     }
 
     private static String nameOfGroup(RaftRpcRequestProto header) {
@@ -290,14 +295,17 @@ final class Rules {
         IDLE_ROUNDS.get()[0] = 0;
     }
 
-    /** This thread's appender has made one more round. */
-    void appenderLooped() {
+    /** This thread's appender ends a round with a sleep of some length. */
+    void appenderWaits(long time) {
+        if (time > 0) {
+            appenderWorked();
+        }
         int rounds = ++IDLE_ROUNDS.get()[0];
         if (rounds == 1 || rounds == IDLE_ROUNDS_MAX) {
             check(
                     Rule.NO_SPINNING,
                     rounds < IDLE_ROUNDS_MAX,
-                    () -> Thread.currentThread().getName() + " has made " + rounds + " rounds and sent nothing");
+                    () -> Thread.currentThread().getName() + " has made " + rounds + " rounds without a sleep or a message");
         }
     }
 }

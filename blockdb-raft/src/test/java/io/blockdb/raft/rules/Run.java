@@ -2,6 +2,8 @@ package io.blockdb.raft.rules;
 
 import io.blockdb.raft.RaftMember;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.OperatingSystemMXBean;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -9,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -18,16 +21,21 @@ import java.util.stream.IntStream;
  * Plays a {@link Scenario} with some faults, ends the faults, and requires that the cluster recovers.
  *
  * <p>A fault may keep any step of a scenario from succeeding, so the scenario goes on after a while. That only decides which
- * events happen. The recovery gets far longer than it needs, counted in naps, so a machine that stands still uses up
- * nothing of it.
+ * events happen. The recovery gets far longer than it needs. Its time is counted in naps, so a machine that stands still
+ * uses up none of it, and on an overloaded machine each nap counts less.
  *
  * <p>Threading: one thread.
  */
 final class Run {
     private static final long NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
     private static final int STEP_NAPS = 240;
-    private static final int RECOVERY_NAPS = Integer.getInteger("blockdb.rules.patience", 120) * 40;
+    private static final int RECOVERY_NAPS = Integer.getInteger("blockdb.rules.patience", 90) * 40;
     private static final int RETRY_NAPS = 8;
+    private static final int QUIET_NAPS = 4;
+
+    /** New members add their keys at an upkeep, which comes once a second. */
+    private static final int UPKEEP_NAPS = 50;
+
     private static final int SMALL_BYTES = 8;
 
     final Cluster cluster;
@@ -71,7 +79,12 @@ final class Run {
     private void assignRoles() {
         if (cluster.nodes().stream().anyMatch(node -> !node.isUp())) {
             readEverywhere();
+            for (int shard : shards()) {
+                requireOfAny("the table is created", cluster.nodes(), node -> cluster.clients.createTable(node, shard));
+            }
+            awaitNoCommit(UPKEEP_NAPS);
         }
+        awaitNoCommit(QUIET_NAPS);
         require("there is a leader", () -> {
             roles.clear();
             roles.add(Cluster.leaderAmong(cluster.nodes()));
@@ -82,6 +95,14 @@ final class Run {
             roles.get(i).role = i == 0 ? "leader" : "f" + i;
         }
         cluster.trace.add("THE RUN BEGINS with " + roles);
+    }
+
+    /** Entries that the members make by themselves would shift the numbers of the events. */
+    private void awaitNoCommit(int naps) {
+        step(() -> {
+            int before = cluster.rules.commits();
+            return !await(naps, () -> 1, () -> cluster.rules.commits() > before);
+        });
     }
 
     /** Those that have crashed last stay down. */
@@ -152,7 +173,7 @@ final class Run {
     }
 
     private void require(String what, BooleanSupplier condition) {
-        boolean met = await(RECOVERY_NAPS, condition);
+        boolean met = await(RECOVERY_NAPS, Run::shareOfProcessor, condition);
         Supplier<String> states =
                 () -> cluster.nodes().stream().map(Run::stateOf).collect(Collectors.joining("; "));
         String problem = met ? "" : "it never happens that " + what + ". " + states.get();
@@ -170,8 +191,14 @@ final class Run {
                         : " follows '" + member.leaderId() + "', says '" + member.problem() + "'");
     }
 
-    private boolean await(int naps, BooleanSupplier condition) {
-        for (int i = 0; i < naps; i++) {
+    /** How much of a core a thread gets on this machine now. */
+    private static double shareOfProcessor() {
+        OperatingSystemMXBean system = ManagementFactory.getOperatingSystemMXBean();
+        return 1 / Math.max(1, system.getSystemLoadAverage() / system.getAvailableProcessors());
+    }
+
+    private boolean await(int naps, DoubleSupplier weightOfNap, BooleanSupplier condition) {
+        for (double used = 0; used < naps; used += weightOfNap.getAsDouble()) {
             if (!cluster.rules.violations().isEmpty()) {
                 throw new Violated();
             }
@@ -201,7 +228,7 @@ final class Run {
 
     /** Waits for a while, and goes on in any case. */
     void step(BooleanSupplier done) {
-        await(STEP_NAPS, done);
+        await(STEP_NAPS, () -> 1, done);
     }
 
     void step(CompletableFuture<?> request) {

@@ -2,7 +2,6 @@ package io.blockdb.raft.rules;
 
 import io.blockdb.raft.MemberControls;
 import java.io.IOException;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
@@ -100,6 +99,9 @@ enum Scenario {
         CompletableFuture<?> write = run.write(run.leader(), 0, LARGE_BYTES);
         run.step(() -> run.faults.hasSeen("accepted", run.follower(1)));
         run.step(run.send("a campaign", rival, MemberControls::campaign));
+        // The follower must answer before the leader hears of the next term and ends its calls.
+        run.step(() -> run.faults.hasSeen("vote-answer", run.follower(1)));
+        run.faults.resumeAppends();
         run.step(write);
         run.step(run.write(run.follower(1)));
     }
@@ -143,13 +145,12 @@ enum Scenario {
         Runnable repair = run.faults.cut(behind, null, "append");
         CompletableFuture<?> write = run.write(behind);
         run.step(() -> run.faults.hasSeen("append-answer", successor));
-        run.step(run.write(run.leader()));
         run.step(run.send("a handover", run.leader(), member -> MemberControls.handOver(member, successor.name)));
-        run.step(run.write(successor));
-        for (Node node : List.of(successor, run.leader())) {
-            run.step(run.send("a purge", node, MemberControls::compactLog));
-        }
+        Node leader = run.awaitLeaderAmong(successor, run.leader());
+        run.step(run.send("a purge", leader, MemberControls::compactLog));
         repair.run();
+        run.step(() -> run.faults.hasSeen("mark-delete", behind));
+        run.step(run.write(leader));
         run.step(write);
         run.step(run.read(behind, 0));
     }

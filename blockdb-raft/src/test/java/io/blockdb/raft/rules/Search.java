@@ -1,6 +1,7 @@
 package io.blockdb.raft.rules;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -11,9 +12,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
@@ -41,6 +44,10 @@ final class Search implements AutoCloseable {
     /** These are repeated until something else happens, so their later numbers are nothing new. */
     private static final List<String> REPEATED = List.of("install", "prevote", "blocks");
 
+    /** The others need an election. */
+    private static final Set<Rule> ALWAYS_CHECKED = EnumSet.complementOf(
+            EnumSet.of(Rule.VOTE_RESPECTS_CONFIRMED, Rule.ONE_VOTE, Rule.LEADER_HAS_COMMITTED));
+
     private static final int REPEATS_MAX = 3;
     private static final long CLOSE_SECONDS = 60;
 
@@ -50,6 +57,8 @@ final class Search implements AutoCloseable {
     private final Queue<Slot> idle = new ConcurrentLinkedQueue<>();
     private final Logger log = (Logger) LoggerFactory.getLogger("io.blockdb");
     private final Logger raftLog = (Logger) LoggerFactory.getLogger("io.blockdb.raft");
+    private final java.util.logging.Logger grpcLog = java.util.logging.Logger.getLogger("org.apache.ratis.thirdparty");
+    private final java.util.logging.Level grpcLevelBefore = grpcLog.getLevel();
     private final Level levelBefore = log.getLevel();
     private final Level raftLevelBefore = raftLog.getLevel();
 
@@ -71,6 +80,7 @@ final class Search implements AutoCloseable {
         this.directory = directory;
         log.setLevel(Level.toLevel(LOG_LEVEL, Level.OFF));
         raftLog.setLevel(null);
+        grpcLog.setLevel(java.util.logging.Level.SEVERE);
     }
 
     /** Runs a task for each item, and waits for all. */
@@ -163,20 +173,18 @@ final class Search implements AutoCloseable {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** How often each rule was checked. */
-    synchronized Map<Rule, Long> checks() {
-        return new EnumMap<>(checks);
-    }
-
     /** Ends all members, and fails if a run has violated a rule. */
     @Override
     public void close() {
         forEach(List.copyOf(idle), Search::discard);
         threads.shutdown();
+        grpcLog.setLevel(grpcLevelBefore);
         log.setLevel(levelBefore);
         raftLog.setLevel(raftLevelBefore);
         System.out.println(
                 runs + " runs, " + failures.size() + " failed, " + missed + " missed a fault. Checks: " + checks);
         assertEquals("", String.join("\n", failures));
+        // A hook that fits no call of another version of Ratis would leave its rules unchecked.
+        assertTrue(checks.keySet().containsAll(ALWAYS_CHECKED), "only these rules were checked: " + checks);
     }
 }

@@ -81,7 +81,8 @@ final class Clients {
     }
 
     CompletableFuture<Boolean> createTable(Node node, int shard) {
-        return send("a table", node, shard, member -> member.database().createTable(TABLE, TablePolicy.VERSIONED, false));
+        return send(
+                "a table", node, shard, member -> member.database().createTable(TABLE, TablePolicy.VERSIONED, false));
     }
 
     CompletableFuture<Boolean> write(Node node, int shard, int bytes) {

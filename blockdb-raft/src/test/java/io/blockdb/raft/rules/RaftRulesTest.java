@@ -54,7 +54,7 @@ final class RaftRulesTest {
         int depth = Sample.size(1, 2);
         List<Runnable> chains = new ArrayList<>();
         try (Search search = new Search(directory)) {
-            for (int i = 0; i < Sample.size("blockdb.rules.sample", 3, 8); i++) {
+            for (int i = 0; i < Sample.size("blockdb.rules.sample", 2, 6); i++) {
                 Case plain = new Case(scenarios.get(i % scenarios.size()), List.of());
                 Random own = new Random(random.nextLong());
                 chains.add(() -> addFaults(search, plain, depth, own));

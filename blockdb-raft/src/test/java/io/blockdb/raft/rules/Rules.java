@@ -102,7 +102,9 @@ final class Rules {
 
     /** How many entries are committed in all groups. */
     synchronized int commits() {
-        return groups.values().stream().mapToInt(group -> group.committed.size()).sum();
+        return groups.values().stream()
+                .mapToInt(group -> group.committed.size())
+                .sum();
     }
 
     private static String nameOfGroup(RaftRpcRequestProto header) {
@@ -305,7 +307,8 @@ final class Rules {
             check(
                     Rule.NO_SPINNING,
                     rounds < IDLE_ROUNDS_MAX,
-                    () -> Thread.currentThread().getName() + " has made " + rounds + " rounds without a sleep or a message");
+                    () -> Thread.currentThread().getName() + " has made " + rounds
+                            + " rounds without a sleep or a message");
         }
     }
 }

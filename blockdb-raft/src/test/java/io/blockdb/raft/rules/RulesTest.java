@@ -206,10 +206,16 @@ final class RulesTest {
     }
 
     private static LogEntryProto proto(Entry entry) {
-        return LogEntryProto.newBuilder().setTerm(entry.term()).setIndex(entry.index()).build();
+        return LogEntryProto.newBuilder()
+                .setTerm(entry.term())
+                .setIndex(entry.index())
+                .build();
     }
 
     private static TermIndexProto position(Entry entry) {
-        return TermIndexProto.newBuilder().setTerm(entry.term()).setIndex(entry.index()).build();
+        return TermIndexProto.newBuilder()
+                .setTerm(entry.term())
+                .setIndex(entry.index())
+                .build();
     }
 }

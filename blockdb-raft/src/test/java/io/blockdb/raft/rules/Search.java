@@ -45,8 +45,8 @@ final class Search implements AutoCloseable {
     private static final List<String> REPEATED = List.of("install", "prevote", "blocks");
 
     /** The others need an election. */
-    private static final Set<Rule> ALWAYS_CHECKED = EnumSet.complementOf(
-            EnumSet.of(Rule.VOTE_RESPECTS_CONFIRMED, Rule.ONE_VOTE, Rule.LEADER_HAS_COMMITTED));
+    private static final Set<Rule> ALWAYS_CHECKED =
+            EnumSet.complementOf(EnumSet.of(Rule.VOTE_RESPECTS_CONFIRMED, Rule.ONE_VOTE, Rule.LEADER_HAS_COMMITTED));
 
     private static final int REPEATS_MAX = 3;
     private static final long CLOSE_SECONDS = 60;

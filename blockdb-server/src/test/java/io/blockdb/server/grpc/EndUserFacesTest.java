@@ -46,6 +46,7 @@ class EndUserFacesTest {
         @Override
         AutoCloseable start(Path root, Map<String, String> settings) throws IOException {
             settings.put("redis.port", Integer.toString(redisPort));
+            settings.put("cluster.node_id", "node0");
             server = new RunningServer(root.resolve("node0"), settings);
             return server;
         }
@@ -84,7 +85,8 @@ class EndUserFacesTest {
 
         @BeforeAll
         void begin(@TempDir Path root) throws Exception {
-            try (BlockDb db = BlockDb.open(root.resolve("node0"), Options.defaults())) {
+            try (BlockDb db =
+                    BlockDb.open(root.resolve("node0"), Options.defaults().withNodeName("node0"))) {
                 Map<String, List<Role>> roles = Map.of(
                         "admin", List.of(Role.ADMIN),
                         "shop", List.of(Role.READER, Role.WRITER),

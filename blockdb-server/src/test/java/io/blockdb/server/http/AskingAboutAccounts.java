@@ -25,6 +25,12 @@ record AskingAboutAccounts(Asking asking) {
         ask("revoke").with("id", ada).with("table", "invoices").expect(200);
         ask("setPassword").with("id", ada).expect(200);
         ask("removePrincipal").with("id", added.field("id")).expect(200);
+        ask("addPrincipal")
+                .body("{\"name\":\"Ann\",\"subject\":\"17\",\"issuer\":\"https://login.example.org\"}")
+                .expect(201);
+        ask("addPrincipal")
+                .body("{\"name\":\"Finance\",\"group\":\"finance\",\"issuer\":\"https://login.example.org\"}")
+                .expect(201);
         ask("listPrincipals").expect(200);
     }
 

@@ -1,14 +1,19 @@
 package io.blockdb.server.http;
 
+import io.blockdb.db.BackupEncryption;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
 /** Meets the fields that only a server with a continuous backup has. */
 record AskingWithABackup(Asking asking) {
     void everything(Path root) throws IOException {
+        Path key = Files.createDirectories(root).resolve("key");
+        BackupEncryption.generate(key, false);
         try (RunningServer server = new RunningServer(
-                root.resolve("data"), Map.of("backup.url", root.resolve("copy").toString()))) {
+                root.resolve("data"),
+                Map.of("backup.url", root.resolve("copy").toString(), "backup.key_file", key.toString()))) {
             asking.of(server.port(), null);
             server.post("/api/v1/tables", "{\"name\":\"people\",\"policy\":\"versioned\",\"erasable\":true}");
             server.post("/api/v1/put", "{\"table\":\"people\",\"key\":\"ann\",\"value\":\"Basel\"}");

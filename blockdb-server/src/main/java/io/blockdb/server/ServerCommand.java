@@ -200,7 +200,7 @@ final class ServerCommand {
         if (config.get(AuthSettings.ENABLED) && !administered) {
             err.println("Warning: authentication is on, but there is no admin: "
                     + (server.isClustered()
-                            ? "a cluster needs one before its first start; see docs/auth.md"
+                            ? "create the file RECOVER_ADMIN in the data directory; see docs/auth.md"
                             : "stop the server, and create one with 'blockdb-cli -d DIR auth add-principal NAME --role admin'"
                                     + " and 'auth set-password NAME'"));
         }

@@ -4,20 +4,27 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.bucket.Buckets;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.db.BackupEncryption;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.Options;
+import io.blockdb.db.copies.BucketPolicy;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +90,91 @@ final class BackupTest {
                         "Note: the copy in " + backup + " is not complete; run the command again to continue"
                                 + " it\nError: "
                                 + segment(backup) + ": Not a regular file");
+    }
+
+    @Test
+    @Tag("posix")
+    void aNewCopyIsAsPrivateAsItsDatabase() throws IOException {
+        Files.setPosixFilePermissions(cli.directory(), PosixFilePermissions.fromString("rwx------"));
+        cli.run("backup", backup.toString()).done();
+        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(backup)));
+        Files.setPosixFilePermissions(backup, PosixFilePermissions.fromString("rwxr-x---"));
+        cli.run("backup", backup.toString()).done();
+        assertEquals("rwxr-x---", PosixFilePermissions.toString(Files.getPosixFilePermissions(backup)));
+    }
+
+    @Test
+    @Tag("posix")
+    void aCopyOfShardsIsPrivateTooAndAcceptsTheTopOfAVolume() throws IOException {
+        Files.setPosixFilePermissions(cli.directory(), PosixFilePermissions.fromString("rwx------"));
+        Path volume = Files.createDirectories(temp.resolve("volume/lost+found")).getParent();
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
+            for (Path copy : List.of(backup, volume)) {
+                db.shardBackups()
+                        .write(
+                                copy,
+                                List.of(db.shardBackups()),
+                                () -> List.of(db.snapshot().height()));
+            }
+        }
+        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(backup)));
+    }
+
+    @Test
+    void theTopOfAVolumeTakesACopy() throws IOException {
+        Files.createDirectories(backup.resolve("lost+found/#12"));
+        cli.run("backup", backup.toString()).done();
+        assertEquals(ExitCode.DONE, restored().run("restore", backup.toString()).exit());
+    }
+
+    @Test
+    void onlyARestoreIsAdvisedAsTheCheckOfACopy() throws IOException {
+        assertFalse(cli.run("verify").err().contains("restore"));
+        for (String lost : List.of("BACKUP", "CHECKPOINT")) {
+            Path copy = temp.resolve("without " + lost);
+            cli.run("backup", copy.toString()).done();
+            Files.delete(copy.resolve(lost));
+            assertTrue(cli.run("backup", "verify", copy.toString()).err().contains("restore DIR --detached"));
+            assertTrue(new CliHarness(copy).run("verify").err().contains("restore --detached"));
+            assertEquals(
+                    ExitCode.NO,
+                    restored().run("restore", copy.toString(), "--detached").exit());
+        }
+    }
+
+    @Test
+    void aMissingBackupIsNotBlamedOnAnOption() {
+        for (String option : List.of("--detached", "--salvage", "--at=1", "--backup-key=key")) {
+            restored()
+                    .run("restore", backup.toString(), option)
+                    .failed(3, "Error: there is no backup at " + backup + ": the directory does not exist");
+        }
+    }
+
+    @Test
+    @Tag("posix")
+    void aBackupKeyComesThroughAPipe() throws Exception {
+        Path file = temp.resolve("backup.key");
+        Path pipe = temp.resolve("pipe");
+        Path continuous = temp.resolve("continuous");
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
+            new ContinuousBackup(
+                            Buckets.open(continuous.toString(), Map.of()),
+                            BackupEncryption.generate(file, false),
+                            BucketPolicy.of(Duration.ZERO),
+                            () -> "test",
+                            List.of(db.shardBackups()),
+                            () -> List.of(db.snapshot().height()))
+                    .copy();
+        }
+        assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+        Process writer = new ProcessBuilder("cp", file.toString(), pipe.toString()).start();
+        try {
+            CliHarness.Result result = restored().run("restore", continuous.toString(), "--backup-key=" + pipe);
+            assertEquals(ExitCode.DONE, result.exit(), result.err());
+        } finally {
+            writer.destroy();
+        }
     }
 
     @Test

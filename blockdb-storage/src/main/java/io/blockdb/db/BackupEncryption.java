@@ -8,6 +8,7 @@ import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -55,6 +56,11 @@ public final class BackupEncryption {
         }
     }
 
+    /** As {@link #read(Path)}, for a pipe. */
+    public static BackupEncryption read(Path name, InputStream pipe) throws IOException {
+        return parse(name, new String(pipe.readNBytes(FILE_MAX), UTF_8));
+    }
+
     private static BackupEncryption parse(Path file, String text) throws IOException {
         Map<String, byte[]> keys = new LinkedHashMap<>();
         List<String> lines = text.lines().map(String::strip).toList();
@@ -80,7 +86,7 @@ public final class BackupEncryption {
     /**
      * Writes a key file with a new key, which only its owner can read.
      *
-     * @param replace whether the file must exist, and keeps its keys after the new one. Otherwise it must not exist
+     * @param replace whether the file must exist, and keeps its keys, owner and mode. Otherwise it must not exist
      */
     public static BackupEncryption generate(Path file, boolean replace) throws IOException {
         String older = replace ? text(file) : "";
@@ -95,6 +101,9 @@ public final class BackupEncryption {
         Path target = replace ? file.toRealPath() : file.toAbsolutePath();
         Path written = replace ? target.resolveSibling(target.getFileName() + "." + idOf(key)) : target;
         try (WritableFile out = files.createPrivate(written)) {
+            if (replace) {
+                files.copyAccess(target, written);
+            }
             out.write(0, bytes, 0, bytes.length);
             out.sync();
         }

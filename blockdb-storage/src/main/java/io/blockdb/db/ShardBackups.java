@@ -7,6 +7,7 @@ import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.io.Environment;
+import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.Checkpoint;
@@ -47,7 +48,13 @@ public final class ShardBackups implements BackupSource, BackupShard {
      * @throws BackupRefusedException if the directory holds anything but a backup of these ledgers
      */
     public BackupReport write(Path directory, List<BackupSource> sources, Cuts cuts) throws IOException {
-        CutBackup backup = new CutBackup(Backup.outside(root, directory), options, sources);
+        Path target = Backup.outside(root, directory);
+        FileSystem files = options.environment().fileSystem();
+        if (!files.exists(target)) {
+            files.createDirectories(target);
+            files.limitAccess(target, root);
+        }
+        CutBackup backup = new CutBackup(target, options, sources);
         BackupReport report = backup.run(cuts);
         backup.addMemberFiles(root, report);
         return report;

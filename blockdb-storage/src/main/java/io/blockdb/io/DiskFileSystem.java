@@ -81,6 +81,31 @@ public final class DiskFileSystem implements FileSystem {
     }
 
     @Override
+    public void copyAccess(Path from, Path to) throws IOException {
+        if (!Windows.IS_HOST) {
+            for (String name : List.of("posix:owner", "posix:group", "posix:permissions")) {
+                Object wanted = Files.getAttribute(from, name);
+                if (!wanted.equals(Files.getAttribute(to, name))) {
+                    Files.setAttribute(to, name, wanted);
+                }
+            }
+        }
+    }
+
+    @Override
+    public void limitAccess(Path path, Path model) throws IOException {
+        if (!Windows.IS_HOST) {
+            int allowed = (int) Files.getAttribute(model, "unix:mode") | ~077;
+            int mode = (int) Files.getAttribute(path, "unix:mode");
+            try {
+                Files.setAttribute(path, "unix:mode", mode & allowed);
+            } catch (FileSystemException withoutModes) {
+                // On FAT and on some network disks, the options of the mount decide.
+            }
+        }
+    }
+
+    @Override
     public WritableFile openForWriting(Path file) throws IOException {
         return Windows.retrying(() -> DiskWritableFile.open(file));
     }

@@ -33,6 +33,12 @@ public interface FileSystem {
     /** Like {@link #create}, but only the owner can read and write the file, if the file system supports that. */
     WritableFile createPrivate(Path file) throws IOException;
 
+    /** Gives a file the owner, group and mode of the one that it will replace, if the file system has those. */
+    default void copyAccess(Path from, Path to) throws IOException {}
+
+    /** Takes from group and others the rights that they lack in {@code model}, if the file system has modes. */
+    default void limitAccess(Path path, Path model) throws IOException {}
+
     /** Opens an existing file for positional writes. */
     WritableFile openForWriting(Path file) throws IOException;
 

@@ -215,6 +215,21 @@ class BackupEncryptionTest {
 
     @Test
     @Tag("posix")
+    void whoeverCouldReadAKeyFileCanReadItAfterANewKey(@TempDir Path temp) throws IOException {
+        Path file = temp.resolve("backup.key");
+        BackupEncryption.generate(file, false);
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("r--r-----"));
+        if (Files.getAttribute(file, "unix:uid").equals(0)) {
+            Files.setAttribute(file, "unix:uid", 1234);
+            Files.setAttribute(file, "unix:gid", 5678);
+        }
+        Object before = Files.readAttributes(file, "unix:uid,gid,mode");
+        BackupEncryption.generate(file, true);
+        assertEquals(before, Files.readAttributes(file, "unix:uid,gid,mode"));
+    }
+
+    @Test
+    @Tag("posix")
     void aKeyFileIsPrivateNeverOverwrittenAndChecked(@TempDir Path temp) throws IOException {
         Path file = temp.resolve("backup.key");
         String first = BackupEncryption.generate(file, false).ids().get(0);

@@ -55,7 +55,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  blockdb-cli backup /mnt/backup/blockdb",
             "  blockdb-cli backup --copy --with-keys /mnt/safe/blockdb",
-            "  blockdb-cli -d /mnt/backup/blockdb verify"
+            "  blockdb-cli -d ./trial restore /mnt/backup/blockdb --detached"
         })
 public final class BackupCommand extends BaseCommand {
     private static final List<Column> COLUMNS = List.of(

@@ -7,6 +7,8 @@ import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -42,6 +44,11 @@ final class BackupKeys {
     }
 
     BackupEncryption encryption() throws IOException {
+        if (keyFile != null && Files.exists(keyFile) && !Files.isRegularFile(keyFile) && !Files.isDirectory(keyFile)) {
+            try (InputStream pipe = Files.newInputStream(keyFile)) {
+                return BackupEncryption.read(keyFile, pipe);
+            }
+        }
         return keyFile == null ? BackupEncryption.NONE : BackupEncryption.read(keyFile);
     }
 

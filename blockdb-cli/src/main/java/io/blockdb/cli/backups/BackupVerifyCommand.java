@@ -73,7 +73,7 @@ final class BackupVerifyCommand extends BaseCommand {
         if (place.isCopy()) {
             throw new UsageException(
                     Text.printable(place.text()) + " is a copy of a database, not a continuous backup; check it"
-                            + " with 'blockdb-cli -d DIR verify'");
+                            + " with a trial: 'blockdb-cli -d NEW restore DIR --detached'");
         }
         Bucket bucket = place.bucket(session());
         BucketReport report;

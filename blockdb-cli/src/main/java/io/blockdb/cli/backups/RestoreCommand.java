@@ -12,6 +12,7 @@ import io.blockdb.db.BucketReport;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.MemberFiles;
+import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Restore;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.db.RestoreRequest;
@@ -121,6 +122,8 @@ public final class RestoreCommand extends BaseCommand {
         Path directory = root().directory();
         if (place.isContinuous(session())) {
             restoreContinuous(place, directory, format);
+        } else if (!Files.exists(place.directory())) {
+            throw new NoDatabaseException("there is no backup at " + place.text() + ": the directory does not exist");
         } else if (keys.hasKeyFile()) {
             throw new UsageException(
                     "--backup-key needs a continuous backup, and " + Text.printable(place.text()) + " is none");

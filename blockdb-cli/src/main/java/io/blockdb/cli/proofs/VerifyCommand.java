@@ -35,6 +35,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -181,6 +182,11 @@ public final class VerifyCommand extends BaseCommand {
         out().line("  " + counts(report, scope));
         if (!scope.isWhole()) {
             out().line("  Not checked: " + String.join("; ", scope.notChecked()));
+        }
+        Path directory = database().directory();
+        if (directory != null
+                && Stream.of("BACKUP", "CHECKPOINT").map(directory::resolve).anyMatch(Files::exists)) {
+            messages().note("only a trial with 'restore --detached' checks all files of a backup");
         }
     }
 

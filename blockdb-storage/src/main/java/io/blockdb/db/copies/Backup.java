@@ -118,7 +118,11 @@ public final class Backup {
             throw damage;
         }
         checkTarget(target);
+        boolean fresh = !fileSystem.exists(target);
         try (DataDirectory copy = DataDirectory.open(fileSystem, target, false, true)) {
+            if (fresh) {
+                fileSystem.limitAccess(target, source.root());
+            }
             return run(copy, current, newest, signer);
         }
     }
@@ -159,6 +163,7 @@ public final class Backup {
             Path path = target.resolve(name);
             boolean empty = name.equals("LOCK")
                     || name.equals("OWNER")
+                    || name.equals("lost+found")
                     || name.equals(BackupFormat.TEMPORARY_NAME)
                     || (fileSystem.isDirectory(path) && fileSystem.list(path).isEmpty());
             if (!empty) {

@@ -20,7 +20,7 @@ class SecurityPageTest {
     void everySettingThatItNamesIsOne() throws IOException {
         Set<String> known = Settings.ALL.stream().map(Setting::name).collect(Collectors.toSet());
         Set<String> unknown = new TreeSet<>();
-        Matcher quoted = Pattern.compile("`[^`]+`").matcher(Files.readString(Path.of("../SECURITY.md")));
+        Matcher quoted = Pattern.compile("`[^`\n]+`").matcher(Files.readString(Path.of("../SECURITY.md")));
         int named = 0;
         while (quoted.find()) {
             Matcher word = Pattern.compile("\\b[a-z]+(?:_[a-z]+)+\\b").matcher(quoted.group());

@@ -42,7 +42,7 @@ final class Search implements AutoCloseable {
     private static final int RUNS_OF_CLUSTER = 15;
 
     /** These are repeated until something else happens, so their later numbers are nothing new. */
-    private static final List<String> REPEATED = List.of("install", "prevote", "blocks");
+    private static final List<String> REPEATED = List.of("install", "prevote", "blocks", "propose", "read");
 
     /** The others need an election. */
     private static final Set<Rule> ALWAYS_CHECKED =

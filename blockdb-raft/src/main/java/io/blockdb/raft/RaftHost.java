@@ -21,6 +21,7 @@ import io.blockdb.raft.ratis.AwaitedCommits;
 import io.blockdb.raft.ratis.PatchedRpc;
 import io.blockdb.raft.ratis.RaftCallFilter;
 import io.blockdb.raft.ratis.RatisVersion;
+import io.blockdb.raft.ratis.VoteFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -268,6 +269,7 @@ final class RaftHost implements RaftCallFilter.Host {
     /** Opens the port, and starts all replicas. */
     void start(List<ServerServiceDefinition> moreServices) throws IOException {
         generations.load();
+        VoteFile.restoreAll(groups);
         Parameters parameters = PatchedRpc.parameters(channels, this::awaitedCommits, threads.workers);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,

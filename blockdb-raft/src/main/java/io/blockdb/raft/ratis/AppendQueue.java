@@ -53,7 +53,7 @@ final class AppendQueue {
         try {
             if (request.getLeaderTerm() > durableTerm) {
                 follow(division, request);
-                DurableStateMachine.of(division).syncDirectory();
+                VoteFile.store(division);
                 durableTerm = request.getLeaderTerm();
             }
             return appendInTerm(division, request);

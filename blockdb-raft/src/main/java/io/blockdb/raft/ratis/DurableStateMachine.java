@@ -33,11 +33,6 @@ public class DurableStateMachine extends BaseStateMachine {
         directory = storage.getStorageDir().getRoot().toPath();
     }
 
-    /** Syncs the names of the log's files, and of the file with term and vote. */
-    final void syncDirectory() throws IOException {
-        LogSegments.syncNames(Objects.requireNonNull(directory));
-    }
-
     /**
      * Change "durable file": Ratis syncs neither the name of a new file of the log, nor the truncation before it. A power failure
      * could take the file with all its entries. Ratis calls this before each sync of the log, and waits for it.

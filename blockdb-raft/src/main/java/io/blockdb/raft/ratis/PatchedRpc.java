@@ -114,7 +114,7 @@ public final class PatchedRpc implements RpcType {
      */
     private static void syncVote(RaftServer server, @Nullable Object message) throws IOException {
         if (message instanceof RequestVoteRequestProto vote && !vote.getPreVote()) {
-            DurableStateMachine.of(division(server, vote.getServerRequest())).syncDirectory();
+            VoteFile.store(division(server, vote.getServerRequest()));
         }
     }
 

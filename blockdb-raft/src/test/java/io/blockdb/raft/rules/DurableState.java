@@ -51,6 +51,9 @@ final class DurableState {
 
     private void readGroup(Disk.Inode current) {
         meta = new String(current.child("raft-meta").content(), UTF_8);
+        if (meta.isEmpty()) {
+            meta = new String(current.child("raft-meta.copy").content(), UTF_8);
+        }
         current.names().forEach((name, file) -> {
             Matcher segment = SEGMENT.matcher(name);
             if (segment.matches()) {

@@ -24,6 +24,7 @@ final class Incarnation {
     final Node node;
     final Disk disk;
     private final CompletableFuture<Void> died = new CompletableFuture<>();
+    private volatile boolean operationFailed;
     private volatile RaftMember first;
     private volatile ShardedMember sharded;
 
@@ -81,7 +82,7 @@ final class Incarnation {
         Exception cause = failure;
         rules().check(
                         Rule.STARTS_AGAIN,
-                        cause == null || !isAlive() || node.diskFailed,
+                        cause == null || !isAlive() || operationFailed,
                         () -> node + " does not start: " + cause);
     }
 
@@ -121,6 +122,7 @@ final class Incarnation {
     void beforeFileOperation(Path path, String operation) throws IOException {
         String file = path == null || !path.startsWith(disk.root.resolve("raft")) ? null : nameOf(path);
         if (file != null && pass(Event.Kind.FILE, file + "-" + operation, path.getFileName()) == Fault.Type.FAIL) {
+            operationFailed = true;
             throw new IOException(path + ": the test lets this operation fail");
         }
     }

@@ -43,7 +43,7 @@ final class Node {
     /** As {@link Event#role}. */
     volatile String role = "new";
 
-    /** Whether the test has let an operation fail since the last start. */
+    /** Whether the test has let an operation fail since the power last failed. */
     volatile boolean diskFailed;
 
     private final int port = Ports.reserve();

@@ -34,6 +34,9 @@ final class RaftRulesTest {
             "write-one-down+restart:log-sync@f1#1+break:propose@leader#1",
             // A follower votes between its check of the term and its append.
             "rival+hold:accepted@f1#1",
+            // A follower goes on with a term that it could not store, or does not start with the emptied file.
+            "return-one-down+fail:meta-rename@leader#1",
+            "handover+fail:meta-write@leader#1+restart:append@leader#1",
             // A follower confirms a repeated entry while its sync still runs.
             "write-one-down+hold:log-sync@f1#1",
             // A member proposes a write again whose block it has fetched.

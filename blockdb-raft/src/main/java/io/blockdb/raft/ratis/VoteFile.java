@@ -1,0 +1,59 @@
+package io.blockdb.raft.ratis;
+
+import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.log.LogFiles;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.apache.ratis.server.RaftServer;
+
+/**
+ * The file in which Ratis keeps term and vote.
+ *
+ * <p>Change "vote after a failed write": if a write of this file fails, as on a full disk, Ratis replaces it by an empty one. It then
+ * goes on with the term in its memory, and does not try again.
+ */
+public final class VoteFile {
+    private static final String NAME = "current/raft-meta";
+    private static final String COPY = NAME + ".copy";
+
+    private VoteFile() {}
+
+    /** Makes term and vote durable, with a copy. Must precede each message that promises something in a new term. */
+    static void store(RaftServer.Division division) throws IOException {
+        Path log = division.getRaftStorage().getStorageDir().getRoot().toPath();
+        synchronized (division) { // Ratis writes the file under this lock.
+            try {
+                call(call(division, "getState"), "persistMetadata"); // Writes only what is not stored yet.
+            } catch (ReflectiveOperationException e) {
+                throw new IOException("term and vote cannot be stored in " + log + ": " + e.getCause(), e);
+            }
+            byte[] stored = Files.readAllBytes(log.resolve(NAME));
+            Path copy = log.resolve(COPY);
+            if (Files.exists(copy) && Arrays.equals(stored, Files.readAllBytes(copy))) {
+                LogSegments.syncNames(log);
+            } else {
+                DurableFile.replace(copy, stored);
+            }
+        }
+    }
+
+    private static Object call(Object target, String name) throws ReflectiveOperationException {
+        Method method = target.getClass().getDeclaredMethod(name);
+        method.setAccessible(true);
+        return method.invoke(target);
+    }
+
+    /** Replaces each empty file by its copy, before Ratis reads it. The member has promised nothing that the copy lacks. */
+    public static void restoreAll(Path groups) throws IOException {
+        for (Path log : LogFiles.all(groups)) {
+            if (Files.exists(log.resolve(COPY))
+                    && Files.exists(log.resolve(NAME))
+                    && Files.size(log.resolve(NAME)) == 0) {
+                DurableFile.replace(log.resolve(NAME), Files.readAllBytes(log.resolve(COPY)));
+            }
+        }
+    }
+}

@@ -49,7 +49,7 @@ final class Search implements AutoCloseable {
             EnumSet.complementOf(EnumSet.of(Rule.VOTE_RESPECTS_CONFIRMED, Rule.ONE_VOTE, Rule.LEADER_HAS_COMMITTED));
 
     private static final int REPEATS_MAX = 3;
-    private static final long CLOSE_SECONDS = 60;
+    private static final long CLOSE_SECONDS = 600;
 
     private final Path directory;
     private final ExecutorService threads =

@@ -125,7 +125,9 @@ test("the pages and the evidence name the end user beside the program", async (t
   await server.admin.createTable(table, { policy: "versioned", proved: true });
   await server.admin.put("a", '{"price":1}', { table, onBehalfOf: "ann", reference: "T-17" });
   await server.admin.put("b", '{"price":2}', { table, onBehalfOf: "bob" });
+  await server.admin.put("c", '{"price":3}', { table, onBehalfOf: 'eve", through root', reference: "1, by root" });
   const ann = /ann, through [a-z]+, reference T-17/;
+  const eve = /"eve"", through root", through [a-z]+, reference "1, by root"/;
   const page = await tab(t, server, server.token);
   await visit(page, "changes?table=quotes&kind=all");
   await page.getByLabel("On behalf of").fill("ann");
@@ -139,6 +141,10 @@ test("the pages and the evidence name the end user beside the program", async (t
   }
   assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
   assert.match(await page.locator("body").innerText(), ann);
+  await visit(page, "record?table=quotes&key=c");
+  assert.match(await textOf(page), eve);
+  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
+  assert.match(await page.locator("body").innerText(), eve);
 });
 
 test("on plain HTTP, an auditor gets a list without marks, and evidence that checks itself", async (t) => {

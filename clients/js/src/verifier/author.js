@@ -16,6 +16,15 @@ export function parseAuthor(author) {
 }
 
 /**
+ * An end user or a reference for people. An unusual one gets quotes, so that no part of it seems to name a principal.
+ *
+ * @param {string} text
+ */
+export function quotedIfUnusual(text) {
+  return /^(?![0-9a-f]{16})[\p{L}\p{N} @._|:+-]+$/u.test(text) ? text : `"${text.replaceAll('"', '""')}"`;
+}
+
+/**
  * Whether a search finds an author. An id finds all that its principal has written, and never an end user.
  *
  * @param {string} author as the ledger has it

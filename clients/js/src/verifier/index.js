@@ -3,7 +3,7 @@
 
 /** @typedef {import("./evidence.js").Evidence} Evidence */
 
-export { parseAuthor } from "./author.js";
+export { parseAuthor, quotedIfUnusual } from "./author.js";
 export { checkBundle, isBundle } from "./bundle.js";
 export { checkGrowth, checkSignatures, parseCheckpoint, parseGrowth, parseSigners } from "./checkpoint.js";
 export { checkEvidence, checkEvidenceData, fingerprintOf, ownSigners } from "./evidence.js";

@@ -1,6 +1,6 @@
 // Shows the records of checked evidence: who changed what, and when.
 
-import { parseAuthor } from "blockdb/verifier";
+import { parseAuthor, quotedIfUnusual } from "blockdb/verifier";
 import { html, nothing } from "lit-html";
 import { contents, counted, fieldsOf, fieldValue, hexOf, keyOf, stored, timeOf } from "./values.js";
 
@@ -50,8 +50,8 @@ function authorOf(part, id) {
 export function authorInWords(author, name) {
   const { principal, onBehalfOf, reference } = parseAuthor(author);
   const writer = principal ? stored(name ?? principal) : "an unnamed program";
-  const why = reference ? html`, reference ${stored(reference)}` : nothing;
-  return onBehalfOf ? html`${stored(onBehalfOf)}, through ${writer}${why}` : writer;
+  const why = reference ? html`, reference ${stored(quotedIfUnusual(reference))}` : nothing;
+  return onBehalfOf ? html`${stored(quotedIfUnusual(onBehalfOf))}, through ${writer}${why}` : writer;
 }
 
 /** @param {Uint8Array} value */

@@ -30,7 +30,7 @@ public record Author(String principal, String endUser, String reference) {
     private static final Pattern WITH_END_USER =
             Pattern.compile("(" + PRINCIPAL + ")/(" + END_USER + ")(?:#(.+))?", Pattern.DOTALL);
 
-    /** Other names are shown in quotes, so that a line which is cut short does not seem to name a principal. */
+    /** Other users and references are shown in quotes, so that no part of them seems to name a principal. */
     private static final Pattern PLAIN = Pattern.compile("(?![0-9a-f]{16})[\\p{L}\\p{N} @._|:+-]+");
 
     /** @throws IllegalArgumentException if the parts could not be told apart in the ledger */
@@ -133,9 +133,13 @@ public record Author(String principal, String endUser, String reference) {
         if (!hasEndUser()) {
             return writer;
         }
-        return (PLAIN.matcher(endUser).matches() ? endUser : '"' + endUser + '"') + ", through "
+        return quoted(endUser) + ", through "
                 + (writer.isEmpty() ? "an unnamed program" : writer)
-                + (reference.isEmpty() ? "" : ", reference " + reference);
+                + (reference.isEmpty() ? "" : ", reference " + quoted(reference));
+    }
+
+    private static String quoted(String text) {
+        return PLAIN.matcher(text).matches() ? text : '"' + text.replace("\"", "\"\"") + '"';
     }
 
     /** The author as the ledger has it. */

@@ -99,5 +99,8 @@ class AuthorTest {
         assertEquals(
                 "\"root (" + OTHER + ")\", through " + SHOP,
                 Author.parse(SHOP + "/root (" + OTHER + ")").describe(null));
+        assertEquals(
+                "\"ann\"\", through root\", through " + SHOP + ", reference \"1, by root\"",
+                Author.parse(SHOP + "/ann\", through root#1, by root").describe(null));
     }
 }

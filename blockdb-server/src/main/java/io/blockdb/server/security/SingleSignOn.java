@@ -17,9 +17,11 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -167,10 +169,16 @@ final class SingleSignOn {
 
     private Principal firstLogin(AccessToken token, Map<String, Object> claims, Principals principals)
             throws IOException {
+        Set<String> taken = principals.accounts().stream()
+                .filter(account ->
+                        account.identity() == null && account.principal().active())
+                .map(account -> account.principal().name())
+                .collect(Collectors.toSet());
         List<String> names = NAME_CLAIMS.stream()
                 .map(claims::get)
                 .filter(String.class::isInstance)
                 .map(String.class::cast)
+                .filter(name -> SignOnNames.isUsable(name, taken))
                 .toList();
         long issuedAt =
                 claims.get("iat") instanceof Number seconds ? TimeUnit.SECONDS.toMicros(seconds.longValue()) : 0;

@@ -310,6 +310,32 @@ class SingleSignOnTest {
     }
 
     @Test
+    void aChosenNameDoesNotReadAsAnotherAuthor() throws Exception {
+        group("all", Grant.of(Role.AUDITOR));
+        String shop = node.principals().add("shop", List.of(), "").id();
+        for (String name : List.of(
+                "ann, through shop",
+                "ann,\u00a0thr\u200bough shop",
+                "shop (" + shop + ")",
+                "shop/ann",
+                "/ann",
+                "shop\u200b",
+                "shop\u00a0",
+                "\uff53hop")) {
+            String subject = "s" + name.hashCode();
+            assertEquals(
+                    subject, admit(member(subject, name, "all")).principal().name(), name);
+        }
+        for (String name : List.of("Meier, Zoë (FI/CO)", "shopper", "0123456789abcdef".repeat(2))) {
+            assertEquals(
+                    name,
+                    admit(member("s" + name.hashCode(), name, "all"))
+                            .principal()
+                            .name());
+        }
+    }
+
+    @Test
     void peopleShareNamesButPassForNoOtherPrincipal() throws Exception {
         group("all", Grant.of(Role.AUDITOR));
         Principal root = node.principals().add("root", List.of(Grant.of(Role.ADMIN)), "");

@@ -1,6 +1,6 @@
 // One write of a record as a page shows it, and the tables that have such records.
 
-import { parseAuthor } from "./client/verifier/author.js";
+import { parseAuthor, quotedIfUnusual } from "./client/verifier/author.js";
 import { base64 } from "./client/verifier/bytes.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { icon, stored } from "./parts.js";
@@ -96,8 +96,8 @@ export function authorOf({ author, authorName }) {
   if (onBehalfOf) {
     /** @type {unknown} */
     const through = principal ? authorOf({ author: principal, authorName }) : "an unnamed program";
-    return html`<span title="The ledger has this user as the program named them.">${stored(onBehalfOf)}, through ${through}${
-      reference ? html`, reference ${stored(reference)}` : nothing
+    return html`<span title="The ledger has this user as the program named them.">${stored(quotedIfUnusual(onBehalfOf))}, through ${through}${
+      reference ? html`, reference ${stored(quotedIfUnusual(reference))}` : nothing
     }</span>`;
   }
   if (authorName !== undefined) {
@@ -112,8 +112,8 @@ export function authorOf({ author, authorName }) {
 export function authorText({ author, authorName }) {
   const { principal, onBehalfOf, reference } = parseAuthor(author);
   const writer = authorName ?? principal;
-  const why = reference ? `, reference ${reference}` : "";
-  return onBehalfOf ? `${onBehalfOf}, through ${writer || "an unnamed program"}${why}` : writer;
+  const why = reference ? `, reference ${quotedIfUnusual(reference)}` : "";
+  return onBehalfOf ? `${quotedIfUnusual(onBehalfOf)}, through ${writer || "an unnamed program"}${why}` : writer;
 }
 
 /** @param {Pick<Revision, "author" | "authorName">} revision */

@@ -65,10 +65,11 @@ export class BlockDb {
    * @param {Bytes} key
    * @param {Bytes} value
    * @param {PutOptions} [options]
+   * @param {...never} surplus
    * @returns {Promise<Commit>}
    */
-  async put(key, value, options = {}) {
-    return this.#writes.batch([{ ...checked("put", options), type: "put", key, value }], options);
+  async put(key, value, options = {}, ...surplus) {
+    return this.#writes.batch([{ ...checked("put", options, surplus), type: "put", key, value }], options);
   }
 
   /**
@@ -76,10 +77,11 @@ export class BlockDb {
    *
    * @param {Bytes} key
    * @param {WriteOptions & Pick<Condition, "ifSequence">} [options]
+   * @param {...never} surplus
    * @returns {Promise<Commit>}
    */
-  async delete(key, options = {}) {
-    return this.#writes.batch([{ ...checked("delete", options), type: "delete", key }], options);
+  async delete(key, options = {}, ...surplus) {
+    return this.#writes.batch([{ ...checked("delete", options, surplus), type: "delete", key }], options);
   }
 
   /**
@@ -87,13 +89,14 @@ export class BlockDb {
    *
    * @param {readonly Operation[]} operations
    * @param {WriteOptions} [options]
+   * @param {...never} surplus
    * @returns {Promise<Commit>}
    */
-  async batch(operations, options = {}) {
+  async batch(operations, options = {}, ...surplus) {
     for (const operation of operations) {
       checked(operation.type === "delete" ? "a delete of a batch" : "a put of a batch", operation);
     }
-    return this.#writes.batch(operations, checked("batch", options));
+    return this.#writes.batch(operations, checked("batch", options, surplus));
   }
 
   /**
@@ -103,10 +106,11 @@ export class BlockDb {
    * @template T
    * @param {(transaction: Transaction) => T | Promise<T>} work
    * @param {TransactOptions} [options]
+   * @param {...never} surplus
    * @returns {Promise<T>}
    */
-  async transact(work, options = {}) {
-    checked("transact", options);
+  async transact(work, options = {}, ...surplus) {
+    checked("transact", options, surplus);
     return transact({ http: this.#http, reads: this.#reads, writes: this.#writes }, work, options);
   }
 
@@ -115,10 +119,11 @@ export class BlockDb {
    *
    * @param {string} name
    * @param {Pick<Table, "policy"> & { erasable?: boolean; proved?: boolean; require?: string } & CallOptions} options
+   * @param {...never} surplus
    * @returns {Promise<Table>}
    */
-  async createTable(name, options) {
-    checked("createTable", options);
+  async createTable(name, options, ...surplus) {
+    checked("createTable", options, surplus);
     const { policy, erasable = false, proved, require, signal } = options;
     return this.#writes.createTable({ name, policy, erasable, proved, require }, signal);
   }
@@ -129,10 +134,11 @@ export class BlockDb {
    * @param {string} name
    * @param {string} condition as in `find`; empty for no rule
    * @param {CallOptions} [options]
+   * @param {...never} surplus
    * @returns {Promise<Table>}
    */
-  async setRule(name, condition, options = {}) {
-    return this.#writes.setRule(name, condition, checked("setRule", options).signal);
+  async setRule(name, condition, options = {}, ...surplus) {
+    return this.#writes.setRule(name, condition, checked("setRule", options, surplus).signal);
   }
 
   /**
@@ -140,10 +146,11 @@ export class BlockDb {
    *
    * @param {boolean} allowed
    * @param {CallOptions} [options]
+   * @param {...never} surplus
    * @returns {Promise<void>}
    */
-  async setImplicitTables(allowed, options = {}) {
-    return this.#writes.setImplicitTables(allowed, checked("setImplicitTables", options).signal);
+  async setImplicitTables(allowed, options = {}, ...surplus) {
+    return this.#writes.setImplicitTables(allowed, checked("setImplicitTables", options, surplus).signal);
   }
 
   /**
@@ -152,10 +159,11 @@ export class BlockDb {
    * @param {string} name
    * @param {boolean} proved
    * @param {CallOptions} [options]
+   * @param {...never} surplus
    * @returns {Promise<Table>}
    */
-  async setProved(name, proved, options = {}) {
-    checked("setProved", options);
+  async setProved(name, proved, options = {}, ...surplus) {
+    checked("setProved", options, surplus);
     return this.#writes.setProved(name, proved, options.signal);
   }
 

@@ -2,6 +2,7 @@
 
 import { parseJson, toText } from "./codec.js";
 import { RefusedError } from "./errors.js";
+import { checked } from "./options.js";
 
 /**
  * @import { BlockDb } from "./client.js"
@@ -60,10 +61,12 @@ export class FileDigest {
    * Records the file. If a write-once key has it under any name, it returns the first commit.
    *
    * @param {BlockDb} db
-   * @param {PutOptions & {key?: Bytes}} [options] the default key is the digest
+   * @param {PutOptions & {key?: Bytes}} [given] the default key is the digest
+   * @param {...never} surplus
    * @returns {Promise<Commit>}
    */
-  async record(db, { key = this.sha256, ...options } = {}) {
+  async record(db, given = {}, ...surplus) {
+    const { key = this.sha256, ...options } = checked("record", given, surplus);
     try {
       return await db.put(key, this.json(), options);
     } catch (error) {
@@ -82,10 +85,11 @@ export class FileDigest {
    * The entry of a key if it records this file, and else undefined. It reads and verifies as `get` does.
    *
    * @param {BlockDb} db
-   * @param {AgedGetOptions & {key?: Bytes}} [options] the default key is the digest
+   * @param {AgedGetOptions & {key?: Bytes}} [given] the default key is the digest
    * @returns {Promise<Entry | undefined>}
    */
-  async check(db, { key = this.sha256, ...options } = {}) {
+  async check(db, given = {}) {
+    const { key = this.sha256, ...options } = checked("check", given);
     const entry = await db.get(key, options);
     return entry && this.matches(entry.value) ? entry : undefined;
   }

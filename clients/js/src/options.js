@@ -42,6 +42,7 @@ const whom = { onBehalfOf: text, reference: text };
 const batch = { ...read, ...whom, requestId: text, signal };
 const deletion = { table: text, verify: flag, ifSequence: whole(1) };
 const put = { ...deletion, ifAbsent: flag, ttlSeconds: whole(1) };
+const get = { ...read, ...past, maxAge: millis, signal };
 const attempts = { timeout: millis, retryFor: millis };
 const request = { method: text, query: object, body: object, headers: object, ...attempts, signal };
 
@@ -68,7 +69,9 @@ const CALLS = {
   setRule: { signal },
   setImplicitTables: { signal },
   tables: { signal },
-  get: { ...read, ...past, maxAge: millis, signal },
+  get,
+  record: { ...batch, ...put, key: bytes },
+  check: { ...get, key: bytes },
   scan: { ...list, ...past, ...range, reverse: flag, authors: flag },
   find: { ...found, order: text, authors: flag },
   groups: { ...found, ...totals },
@@ -98,9 +101,13 @@ const NEVER_UNDEFINED = ["ifSequence", "onBehalfOf"];
  * @template T
  * @param {keyof typeof CALLS} call
  * @param {T} options
+ * @param {unknown[]} [surplus] the arguments after the options
  * @returns {T}
  */
-export function checked(call, options) {
+export function checked(call, options, surplus = []) {
+  if (surplus.length > 0) {
+    throw new TypeError(`${call} takes no argument after its options: put all options into one object`);
+  }
   if (Object.prototype.toString.call(options) !== "[object Object]") {
     throw new TypeError(`the options of ${call} must be an object, but are ${shown(options)}`);
   }

@@ -131,17 +131,19 @@ class OpenTransaction {
    * @param {Bytes} key
    * @param {Bytes} value
    * @param {{ table?: string; ttlSeconds?: number }} [options]
+   * @param {...never} surplus
    */
-  put(key, value, options = {}) {
-    return this.#write({ type: "put", key, value }, options);
+  put(key, value, options = {}, ...surplus) {
+    return this.#write({ type: "put", key, value }, options, surplus);
   }
 
   /**
    * @param {Bytes} key
    * @param {{ table?: string }} [options]
+   * @param {...never} surplus
    */
-  delete(key, options = {}) {
-    return this.#write({ type: "delete", key }, options);
+  delete(key, options = {}, ...surplus) {
+    return this.#write({ type: "delete", key }, options, surplus);
   }
 
   /**
@@ -149,12 +151,13 @@ class OpenTransaction {
    *
    * @param {Operation} operation
    * @param {object} options
+   * @param {unknown[]} surplus
    */
-  #write(operation, options) {
+  #write(operation, options, surplus) {
     /** @type {ReturnType<typeof encode>} */
     let body;
     try {
-      body = encode({ ...checked(`${operation.type} in a transaction`, options), ...operation });
+      body = encode({ ...checked(`${operation.type} in a transaction`, options, surplus), ...operation });
       if (!this.#verified && asksToVerify(options)) {
         throw new TypeError("a transaction is verified as a whole: pass verify: true to transact, and not to a write");
       }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { BlockDb, OutcomeUnknownError, parseAuthor, search, type Transaction } from "blockdb";
+import { BlockDb, FileDigest, OutcomeUnknownError, parseAuthor, search, type Transaction } from "blockdb";
 import { single } from "./servers.js";
 import { all, Front } from "./support.js";
 
@@ -30,6 +30,13 @@ describe("input", { timeout: 120_000 }, () => {
       await assert.rejects(call(db, method, ...given, { signal: 1 }), /signal .* must be an object/, method);
       await assert.rejects(call(db, method, ...given, "accounts"), /must be an object/, method);
     }
+    for (const write of Object.keys(before).filter((name) => /^(put|delete|batch|transact|create|set)/.test(name))) {
+      await assert.rejects(call(db, write, ...before[write], {}, { ifAbsent: true }), /no argument after/, write);
+    }
+    const digest = new FileDigest("0".repeat(64), 0, "");
+    await assert.rejects(call(digest, "record", db, "invoice"), /options of record must be an object/);
+    await assert.rejects(call(digest, "check", db, 17), /options of check must be an object/);
+    await assert.rejects(call(digest, "record", db, {}, { table }), /no argument after/);
     for (const options of [
       ...[{ if_absent: true }, { ifAbsent: "no" }, { ifSequence: undefined }, { ttlSeconds: Number.NaN }],
       ...[{ table: null }, { onBehalfOf: undefined }, new Map([["ifAbsent", true]])],
@@ -49,6 +56,7 @@ describe("input", { timeout: 120_000 }, () => {
     const { db } = await single;
     for (const given of [
       ["k", "v", { table, ifAbsent: true }],
+      ["k", "v", { table }, { ttlSeconds: 1 }],
       ["k", 17],
       ["k", "v", { table: "_tx" }],
     ]) {

@@ -40,6 +40,8 @@ def test_only_one_digest_and_one_size_match() -> None:
     assert [text for text in [*wrong, "{'size':1}", "[['sha256','#'],['size',1]]", "null", ""] if matches(text)] == []
     with pytest.raises(ValueError, match="no value"):
         FileDigest(ABC, 1, "").matches(None)
+    with pytest.raises(TypeError, match="found str"):
+        FileDigest(ABC, 1, "").matches("{}")  # type: ignore[arg-type]
 
 
 def test_a_large_file_needs_little_memory(tmp_path: Path) -> None:

@@ -46,6 +46,8 @@ class FileDigest:
         """Whether a value, such as that of a checked receipt, is a JSON object with this digest and size."""
         if value is None:
             raise ValueError("the entry has no value to compare: it is deleted, erased or withheld")
+        if not isinstance(value, bytes | bytearray):
+            raise TypeError(f"expected the bytes of a value, such as entry.value, found {type(value).__name__}")
         try:
             pairs = json.loads(value.decode(), object_pairs_hook=tuple, parse_float=str)
         except (ValueError, RecursionError):

@@ -3,6 +3,7 @@ package io.blockdb.server.http;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.net.InputSanitizer;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -65,6 +66,14 @@ public final class RequestBodyReader {
     /** Calls the handler once the body has arrived. It can have up to {@link #SMALL} bytes. */
     public static Handler small(Handler next) {
         return first(SMALL, SMALL_TIMEOUT, next);
+    }
+
+    /** Calls the handler if the body is missing or an empty object. The handler would ignore anything else. */
+    public static Handler withoutFields(Handler next) {
+        return ofAnyType(SMALL, ctx -> {
+            JsonBody unused = JsonBody.of(of(ctx));
+            next.handle(ctx);
+        });
     }
 
     /** As {@link #small}, with another maximum length. */

@@ -179,6 +179,33 @@ class EndUserFacesTest {
         }
 
         @Test
+        void tablesAsPaths() throws IOException {
+            String path = "/" + table("paths") + "/key/k?" + QUERY;
+            String json = "Content-Type: application/json";
+            server.send("PUT", path, "{\"value\":\"v\"}", as("shop"), json);
+            server.send("DELETE", path, "", as("shop"));
+            assertEquals(List.of("shop/ann#T-17", "shop/ann#T-17"), authors("paths", "k"));
+
+            Answer refused = server.send("PUT", "/unmade/key/k?reference=T-17", "{\"value\":\"v\"}", as("admin"), json);
+            assertEquals(400, refused.status(), refused.body());
+            assertFalse(server.get("/api/v1/tables", as("admin")).body().contains("unmade"));
+        }
+
+        @Test
+        void aRouteWithoutFieldsRefusesThem() throws IOException {
+            String table = table("late");
+            String tx = "tx/" + post("shop", "tx", "{}", 201).field("tx_id");
+            post("shop", tx + "/put", put(table, ""), 200);
+            for (String path : List.of(tx + "/commit", tx + "/rollback", "auth/logout")) {
+                assertEquals(
+                        "unknown field 'on_behalf_of': this path has none",
+                        post("shop", path, "{" + FIELDS + "}", 400).field("message"));
+            }
+            assertEquals(List.of(), authors(table, "k"));
+            post("shop", tx + "/commit", "", 200);
+        }
+
+        @Test
         void httpRefusesWhatItWouldNotRecord() throws IOException {
             String table = table("refused");
             for (String bad : List.of(

@@ -403,6 +403,10 @@ class OpenApiAnswersTest {
 
     /** Checks that bodies accept exactly the fields in the description. */
     private void bodies() throws IOException {
+        for (String id : List.of("commit", "rollback", "logout")) {
+            ask(id).body("{\"no-such-field\":1}").expect(400);
+            ask(id).expectTooLarge();
+        }
         for (Description.Operation operation : description.operations().values()) {
             if (operation.body() == null
                     || asking.reached().contains(operation.id() + " 415")

@@ -48,8 +48,10 @@ public final class JsonBody {
             while (json.nextToken() != JsonToken.END_OBJECT) {
                 String name = json.currentName();
                 if (!known.contains(name)) {
-                    throw HttpProblem.invalid("unknown field '" + InputSanitizer.text(name) + "': the known fields are "
-                            + String.join(", ", known));
+                    throw HttpProblem.invalid("unknown field '" + InputSanitizer.text(name) + "': "
+                            + (known.isEmpty()
+                                    ? "this path has none"
+                                    : "the known fields are " + String.join(", ", known)));
                 }
                 Object value = switch (json.nextToken()) {
                     case VALUE_STRING -> json.getText();

@@ -49,7 +49,11 @@ record AuthResource(CallerAuthenticator gate, ServerConfig config) {
                 new Route(
                         HandlerType.POST, "/api/v1/auth/login", RouteAccess.OPEN, RequestBodyReader.small(this::login)),
                 new Route(HandlerType.GET, "/api/v1/auth/methods", RouteAccess.OPEN, this::methods),
-                new Route(HandlerType.POST, "/api/v1/auth/logout", RouteAccess.WRITE, this::logout),
+                new Route(
+                        HandlerType.POST,
+                        "/api/v1/auth/logout",
+                        RouteAccess.WRITE,
+                        RequestBodyReader.withoutFields(this::logout)),
                 new Route(HandlerType.GET, "/api/v1/auth/whoami", RouteAccess.READ, this::whoami),
                 new Route(HandlerType.GET, principals, RouteAccess.AUDIT, this::list),
                 new Route(HandlerType.POST, principals, RouteAccess.ADMIN, RequestBodyReader.small(this::add)),

@@ -90,25 +90,29 @@ public final class TableRoutes {
         String text = HttpArguments.body(ctx, "value").requiredText("value");
         byte[] value = WriteRequest.checkedValue(encoding.decode("the value", text), "", config);
         byte @Nullable [] unused = WriteResource.requestId(ctx);
+        Author onBehalfOf = HttpArguments.onBehalfOf(ctx);
         TableName table = HttpArguments.table(ctx);
         GuardedStore store = LedgerResolver.store(ctx);
         store.check(table, true);
         if (!exists(store, table)) {
             create(store, table);
         }
-        write(ctx, new Write(table, key, value, encoding, 0, 0, null));
+        write(ctx, new Write(table, key, value, encoding, 0, 0, null), onBehalfOf);
     }
 
     private void delete(Context ctx) throws IOException {
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
-        write(ctx, new Write(HttpArguments.table(ctx), HttpArguments.key(ctx, encoding), null, encoding, 0, 0, null));
+        write(
+                ctx,
+                new Write(HttpArguments.table(ctx), HttpArguments.key(ctx, encoding), null, encoding, 0, 0, null),
+                HttpArguments.onBehalfOf(ctx));
     }
 
-    private void write(Context ctx, Write write) throws IOException {
+    private void write(Context ctx, Write write, Author onBehalfOf) throws IOException {
         writes.commit(
                 ctx,
                 List.of(write),
-                Author.NONE,
+                onBehalfOf,
                 200,
                 written -> Json.object(json -> EntryJson.commit(json, written.commit())));
     }

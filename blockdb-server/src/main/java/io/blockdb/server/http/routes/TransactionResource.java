@@ -73,7 +73,11 @@ final class TransactionResource {
                     RequestBodyReader.first(config, withBody(action))));
         }
         for (Action action : List.of(Action.COMMIT, Action.ROLLBACK)) {
-            routes.add(new Route(HandlerType.POST, path("{tx_id}", action), RouteAccess.WRITE, withoutBody(action)));
+            routes.add(new Route(
+                    HandlerType.POST,
+                    path("{tx_id}", action),
+                    RouteAccess.WRITE,
+                    RequestBodyReader.withoutFields(withoutBody(action))));
         }
         return routes;
     }

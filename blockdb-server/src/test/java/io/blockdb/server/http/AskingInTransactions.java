@@ -28,6 +28,14 @@ final class AskingInTransactions {
     private static final List<String> IN_TRANSACTIONS =
             List.of("transactionGet", "transactionScan", "transactionPut", "transactionDelete");
 
+    /** Sends a body to the routes that take none. */
+    void surplusBodies() throws IOException {
+        for (String id : List.of("commit", "rollback", "logout")) {
+            ask(id).body("{\"no-such-field\":1}").expect(400);
+            ask(id).expectTooLarge();
+        }
+    }
+
     /** Reads an entry with its author in every way, and an erased one. The caller must be a principal. */
     void authors() throws IOException {
         String key = "\"table\":\"signed\",\"key\":\"k\"";

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.OutcomeUnknownException;
@@ -127,6 +128,9 @@ class OpenApiAnswersTest {
         }
         never.addAll(description.schemas().neverMet("Event", Asking.EVENT));
         never.removeIf(field -> field.startsWith("Move.")); // ShardReportsTest has the members for that.
+        // This needs two batches in one block. VerifiedCallsTest has them.
+        never.removeIf(field -> field.startsWith("WriteProof.written.start"));
+        never.remove("Health.backup.locked_until"); // ContinuousBackupIT has the bucket with locks for that.
         return never;
     }
 
@@ -155,6 +159,7 @@ class OpenApiAnswersTest {
                 .body("{\"name\":\"customers\",\"policy\":\"write-once\"}")
                 .expect(409);
         ask("setImplicitTables").expect(200);
+        ask("setImplicitTables").expect(200); // The switch is already so.
         ask("listTables").expect(200);
         ask("setImplicitTables").body("{}").expect(400);
         ask("setImplicitTables").body("{\"allowed\":true}").expect(200);
@@ -403,10 +408,6 @@ class OpenApiAnswersTest {
 
     /** Checks that bodies accept exactly the fields in the description. */
     private void bodies() throws IOException {
-        for (String id : List.of("commit", "rollback", "logout")) {
-            ask(id).body("{\"no-such-field\":1}").expect(400);
-            ask(id).expectTooLarge();
-        }
         for (Description.Operation operation : description.operations().values()) {
             if (operation.body() == null
                     || asking.reached().contains(operation.id() + " 415")
@@ -522,17 +523,22 @@ class OpenApiAnswersTest {
         Answer first = ask("put").body(put).expect(201);
         ask("put").body(put.replace('1', '2')).expect(201);
         ask("diff").with("table", "books").with("from", first.field("height")).expect(200);
+        ask("put").body(put.replace("1", "true")).expect(201);
+        ask("diff").with("table", "books").with("where", "n > 0").expect(200);
     }
 
     private void withAuthentication() throws Exception {
         Path path = directory.resolve("closed");
         String admin;
         String nothing;
+        String reader;
         String ada;
         try (BlockDb db = BlockDb.open(path, Options.defaults())) {
             Principals principals = db.principals();
             admin = bearer(principals, principals.add("root", List.of(Grant.of(Role.ADMIN)), ""));
             nothing = bearer(principals, principals.add("nobody", List.of(), ""));
+            Grant oneTable = Grant.of(Role.READER, TableName.of("unused"));
+            reader = bearer(principals, principals.add("reader", List.of(oneTable), ""));
             ada = principals
                     .add("ada", List.of(), "correct horse".toCharArray(), 1000, "")
                     .id();
@@ -560,7 +566,11 @@ class OpenApiAnswersTest {
             ask("watch").with("from", 0).expectEvents("invoice-17");
             new AskingAboutAccounts(asking).tokens();
             new AskingInTransactions(asking).authors();
+            new AskingInTransactions(asking).surplusBodies();
             changedFields();
+            asking.of(server.port(), reader);
+            ask("moment").with("table", "unused").with("at", Instant.now()).expect(200);
+            asking.of(server.port(), admin);
             bodies();
             asking.everywhere(400, request -> request.with("role", "king"));
             asking.everywhere(404, request -> request);

@@ -3,6 +3,7 @@ package io.blockdb.access;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group of a company's directory. Its members are those whose token of single sign-on names it.
@@ -32,14 +33,19 @@ public record Group(String issuer, String claim, String value) {
 
     /** Whether the claims of a token name this group, as a text or in a list of texts. */
     public boolean isIn(Map<String, ?> claims) {
-        Object found = claims.get(claim);
-        if (found == null) {
-            found = claims;
-            for (String name : claim.split("\\.", -1)) {
-                found = found instanceof Map<?, ?> object ? object.get(name) : null;
-            }
-        }
+        Object found = valueAt(claims, claim);
         return issuer.equals(claims.get("iss"))
                 && (found instanceof Collection<?> list ? list.contains(value) : value.equals(found));
+    }
+
+    /** A name on the way may have dots of its own, as a URL does. The longest name counts. */
+    private static @Nullable Object valueAt(Map<?, ?> object, String path) {
+        Object found = object.get(path);
+        for (int dot = path.lastIndexOf('.'); found == null && dot >= 0; dot = path.lastIndexOf('.', dot - 1)) {
+            if (object.get(path.substring(0, dot)) instanceof Map<?, ?> inner) {
+                found = valueAt(inner, path.substring(dot + 1));
+            }
+        }
+        return found;
     }
 }

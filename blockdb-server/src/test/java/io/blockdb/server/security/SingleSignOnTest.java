@@ -257,7 +257,8 @@ class SingleSignOnTest {
 
     @Test
     void aClaimMayBeNestedOrHaveDotsOrOneValue() throws Exception {
-        for (String claim : List.of("realm_access.roles", "https://example.org/groups")) {
+        for (String claim :
+                List.of("realm_access.roles", "https://example.org/groups", "https://a.b/c.apps.x.y.roles")) {
             node.principals()
                     .addGroup(
                             "g" + claim.length(),
@@ -268,6 +269,9 @@ class SingleSignOnTest {
         assertTrue(admit(provider.token(claims().claim("realm_access", Map.of("roles", List.of("a:b")))))
                 .mayAudit());
         assertTrue(admit(provider.token(claims().claim("https://example.org/groups", "a:b")))
+                .mayAudit());
+        assertTrue(admit(provider.token(claims().claim(
+                                "https://a.b/c", Map.of("apps", Map.of("x.y", Map.of("roles", "a:b"))))))
                 .mayAudit());
         assertFalse(admit(provider.token(claims().claim("realm_access", "a:b").claim("roles", "a:b")))
                 .mayAudit());

@@ -123,6 +123,10 @@ class BackupCheckTest {
     @ValueSource(strings = {"anchors/", "stamps/"})
     void aWriterThatLacksALostStampDoesNotHideTheLoss(String prefix) throws IOException {
         try (BackupScene scene = withFiles(1, false)) {
+            // The bundle has replaced this stamp. Its damage keeps the form, and nothing lists its checksum.
+            String first = Collections.min(scene.bucket.names("anchors/"));
+            String intact = new String(scene.dataDirectory.content(first), UTF_8);
+            scene.bucket.change(first, intact.replaceFirst("AAAA", "AAAB").getBytes(UTF_8));
             scene.dataDirectory.names("anchors/").forEach(scene.dataDirectory::lose);
             scene.bucket.lose(Collections.max(scene.bucket.names(prefix)));
             scene.write();

@@ -130,7 +130,7 @@ final class BucketStamps {
             }
         }
         checkLoose(directory, before);
-        writeInventory(before, directory.read(MemberList.FILE_NAME, null, 0) != null);
+        writeInventory(before, directory);
     }
 
     /** Whether a stamp of the data directory may replace one in the bucket, which another member may have made. */
@@ -154,17 +154,22 @@ final class BucketStamps {
     }
 
     /** A lost stamp stays in the inventory. So does a lost bundle, unless as many stamps were copied in its place. */
-    private void writeInventory(Inventory before, boolean members) throws IOException {
+    private void writeInventory(Inventory before, Bucket directory) throws IOException {
         Inventory now = new Inventory(new TreeMap<>(intact));
         bundles.forEach((name, stamps) -> now.items().put(name, (long) stamps.size()));
         now.items().entrySet().removeIf(item -> item.getKey().startsWith(BUNDLES) && item.getValue() == 0);
-        boolean fewer = bundled.size() + intact.size() + replaceable.size() < before.stamps();
+        int proved = bundled.size() + replaceable.size();
+        for (String name : intact.keySet()) {
+            // A stamp that has only the right form may be the damaged one that the lost bundle had replaced.
+            proved += before.has(name) || directory.read(name, null, 0) != null ? 1 : 0;
+        }
+        boolean fewer = proved < before.stamps();
         before.items().forEach((name, number) -> {
             if (name.startsWith(BUNDLES) ? fewer : name.startsWith(Inventory.ANCHORS) && !bundled.contains(name)) {
                 now.items().putIfAbsent(name, name.startsWith(BUNDLES) ? LOST : number);
             }
         });
-        if (members) {
+        if (directory.read(MemberList.FILE_NAME, null, 0) != null) {
             now.items().put(BucketNote.MEMBERS, 0L);
         }
         listed = false;

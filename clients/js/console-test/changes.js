@@ -141,10 +141,11 @@ test("the pages and the evidence name the end user beside the program", async (t
   }
   assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
   assert.match(await page.locator("body").innerText(), ann);
-  await visit(page, "record?table=quotes&key=c");
-  assert.match(await textOf(page), eve);
-  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
-  assert.match(await page.locator("body").innerText(), eve);
+  const second = await tab(t, server, server.token);
+  await visit(second, "record?table=quotes&key=c");
+  assert.match(await textOf(second), eve);
+  assert.equal(await verdictOf(second, await savedEvidence(second)), "outcome valid");
+  assert.match(await second.locator("body").innerText(), eve);
 });
 
 test("on plain HTTP, an auditor gets a list without marks, and evidence that checks itself", async (t) => {

@@ -134,7 +134,11 @@ describe("a moment", { timeout: 240_000 }, () => {
       change(front, "/moment?", /at=[^&]+/, `at=${timeOf(first.timestamp - 1)}`);
       await assert.rejects(read(then), { name: "UnprovedError", message: /is not later than the time/ });
       front.on("/moment?", () => NO_ROUTE);
-      assert.deepEqual(await read(then), ["1", true]);
+      if (proved) {
+        await assert.rejects(read(then), { name: "UnprovedError", message: /prove the time.*upgrade the server/ });
+      } else {
+        assert.deepEqual(await read(then), ["1", true]);
+      }
     });
   }
 

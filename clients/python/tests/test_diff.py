@@ -1,5 +1,6 @@
 """The changes between two moments, and past states with what has expired since."""
 
+import json
 from dataclasses import replace
 from datetime import date, timedelta
 from decimal import Decimal
@@ -8,7 +9,7 @@ from typing import Any
 import pytest
 
 import blockdb
-from support import Server, wait_until
+from support import Asked, Proxy, Reply, wait_until
 
 
 def rows(db: blockdb.Client, **question: Any) -> list[blockdb.RecordChange]:
@@ -23,7 +24,7 @@ def rows(db: blockdb.Client, **question: Any) -> list[blockdb.RecordChange]:
     ]
 
 
-def test_plain_verified_and_proved_calls_agree(server: Server, keys: str, db: blockdb.Client, name: str) -> None:
+def test_plain_verified_and_proved_calls_agree(proxy: Proxy, keys: str, db: blockdb.Client, name: str) -> None:
     db.create_table(name, policy="versioned", erasable=True, proved=True)
     first = db.batch(blockdb.Put(key, '{"n":1}', table=name) for key in ("old", "back", "changed", "deleted", "same"))
     db.delete("old", table=name)
@@ -47,7 +48,7 @@ def test_plain_verified_and_proved_calls_agree(server: Server, keys: str, db: bl
         {"since": date(2001, 1, 1), "until": closed.timestamp, "prefix": "e"},
         {"kinds": ["deleted"]},
     ]
-    with blockdb.Client(server.url, keys=keys, proved=True) as proved:
+    with blockdb.Client(proxy.url, keys=keys, proved=True) as proved:
         for client in (db, proved):
             for question in questions:
                 verdict = blockdb.Verdict()
@@ -55,7 +56,7 @@ def test_plain_verified_and_proved_calls_agree(server: Server, keys: str, db: bl
                     db, table=name, verify=False, **question
                 )
                 assert ("complete" in verdict.unproved) == (client is db)
-                assert ("expiry" in verdict.unproved) == (question is questions[1])
+                assert "expiry" not in verdict.unproved
         with pytest.raises(ValueError, match="conditions"):
             proved.diff(table=name, where="n > 1")
 
@@ -64,6 +65,19 @@ def test_plain_verified_and_proved_calls_agree(server: Server, keys: str, db: bl
                 then: dict[str, Any] = {"table": name, "at": closed.timestamp, "since_expired": shown, "verify": verify}
                 assert (b"expired" in [entry.key for entry in client.scan(page_size=2, **then)]) == shown
                 assert bool(client.get("expired", **then)) == shown
+
+        def without_times(asked: Asked) -> Reply:
+            answer = json.loads(proxy.pass_on(asked).body)
+            ledgers = [{**ledger, "block": None, "next": None} for ledger in answer["ledgers"]]
+            return Reply(body=json.dumps({**answer, "ledgers": ledgers, "headers": []}).encode())
+
+        proxy.rules["/moment"] = without_times
+        with pytest.raises(blockdb.UnprovedError, match="prove the time of a block"):
+            rows(proved, table=name, **questions[1])
+    with blockdb.Client(proxy.url, keys=keys) as verified:
+        verdict = blockdb.Verdict()
+        assert rows(verified, table=name, verdict=verdict, **questions[1]) == rows(db, table=name, **questions[1])
+        assert "expiry" in verdict.unproved
 
 
 def test_all_readers_of_a_filter_report_the_same_gaps(db: blockdb.Client, name: str) -> None:

@@ -48,8 +48,8 @@ test("a mark is as good as the evidence that the server gives", async (t) => {
   };
   await refuse("ledger/moment?*", 404, "NotFound", "NO_SUCH_PATH");
   await visit(page, `${SUM}&at=${new Date().toISOString()}`);
-  assert.equal(await marks(page), "partly partly");
-  assert.match(await textOf(page), /at a time that is not proved/);
+  assert.deepEqual([await marks(page), await page.locator(".records, .totals").count()], ["", 0]);
+  assert.match(await page.locator(".notice.bad").innerText(), /prove the time of a block: upgrade the server/);
 
   await refuse("state/**", 500, "Internal");
   await visit(page, SUM);

@@ -248,9 +248,6 @@ export function completenessOf({ problem }, verdict, { checked, advice }) {
       ? `The shards show their states after the blocks ${blocks}.`
       : `This is the state after block ${blocks}.`;
   const finding = { checked: [...checked, state], open };
-  if (unproved.has("time") || unproved.has("expiry")) {
-    return { ...finding, state: "partly", label: "Complete, at a time that is not proved" };
-  }
   return unproved.has("transactions")
     ? { ...finding, state: "shards", label: "Complete in each shard" }
     : { ...finding, state: "proved", label: "Nothing is missing" };

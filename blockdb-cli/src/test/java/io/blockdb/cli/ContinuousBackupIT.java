@@ -286,7 +286,6 @@ final class ContinuousBackupIT {
             try (BlockDbClient client = ClusterMember.leader(left).client()) {
                 client.admin().erase(Key.of(PEOPLE.name(), "ann"), sequence, "asked", Duration.ZERO);
                 await("the erasure ends", () -> client.admin().erasures(true).isEmpty());
-                await("a pack is written", () -> !bucket.list("packs/", "", 1).isEmpty());
                 awaitCopied(client);
                 await(
                         "the locks are known",

@@ -198,8 +198,9 @@ final class RecordedRatis implements AutoCloseable {
         public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
                 throws RaftLogIOException {
             record("newAppendEntriesRequest");
-            AppendEntriesRequestProto request = heartbeat ? null : super.newAppendEntriesRequest(callId, false);
-            return muted ? null : request;
+            synchronized (RecordedRatis.this) {
+                return heartbeat || muted ? null : super.newAppendEntriesRequest(callId, false);
+            }
         }
 
         @Override
@@ -234,7 +235,7 @@ final class RecordedRatis implements AutoCloseable {
     }
 
     /** The appender of Ratis sends nothing from now on. */
-    void mute() {
+    synchronized void mute() {
         muted = true;
     }
 

@@ -36,6 +36,8 @@ class RetentionClusterTest {
         byte[] said = info.encode();
         ByteWriter later = new ByteWriter(64).u8(info.level());
         WireCodec.write(later, MemberInfo.ServerState.class, info.server());
+        byte[] policy = bytes(info.policy());
+        later.varint(policy.length).bytes(policy);
         return MemberInfo.decode("test", Arrays.copyOf(said, said.length - later.toBytes().length));
     }
 

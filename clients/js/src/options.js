@@ -29,6 +29,9 @@ const moment = [
 /** @type {Kind} */
 const verdict = ["a Verdict", (value) => value instanceof Verdict];
 
+/** @type {Kind} */
+const limit = ["a whole number from 0, or Infinity", (value) => value === Infinity || whole(0)[1](value)];
+
 const signal = orNull(object);
 const read = { table: text, verify: flag, verdict };
 const past = { at: moment, sinceExpired: flag };
@@ -50,7 +53,7 @@ const request = { method: text, query: object, body: object, headers: object, ..
 const CALLS = {
   BlockDb: {
     ...{ token: orNull(ofType("a string or a function", "string", "function")), login: orNull(object) },
-    ...{ fetch: callback, ...attempts, maxAnswerBytes: whole(0) },
+    ...{ fetch: callback, ...attempts, maxAnswerBytes: limit },
     ...{ keys: ofType("a string or an array", "string", "object"), threshold: whole(1), checkpoints: object },
     proved: flag,
   },

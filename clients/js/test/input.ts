@@ -33,6 +33,7 @@ describe("input", { timeout: 120_000 }, () => {
     for (const write of Object.keys(before).filter((name) => /^(put|delete|batch|transact|create|set)/.test(name))) {
       await assert.rejects(call(db, write, ...before[write], {}, { ifAbsent: true }), /no argument after/, write);
     }
+    assert.ok(new BlockDb("http://127.0.0.1:1", { maxAnswerBytes: Infinity }));
     const digest = new FileDigest("0".repeat(64), 0, "");
     await assert.rejects(call(digest, "record", db, "invoice"), /options of record must be an object/);
     await assert.rejects(call(digest, "check", db, 17), /options of check must be an object/);

@@ -74,7 +74,7 @@ class TimesTest {
         }
     }
 
-    /** The clock of a process that ignores a jump of its machine's clock until it is told to accept it. */
+    /** The clock of a process that ignores a jump of its machine's clock until it accepts the jump. */
     private static final class JumpingClock implements Environment.Clock {
         private final AtomicLong ignored = new AtomicLong();
         private final AtomicLong offset = new AtomicLong();

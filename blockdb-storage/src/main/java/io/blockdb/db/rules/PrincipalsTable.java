@@ -355,7 +355,7 @@ public final class PrincipalsTable extends SystemTable {
         return keys;
     }
 
-    /** @throws RefusedException if an earlier batch has added or changed a principal after so many entries */
+    /** @throws RefusedException if a principal was added or changed after the first {@code entries} entries */
     private static void requireUnchanged(SystemOperation question, long entries) throws IOException {
         for (DecisionView.TableKey key : keys(question, new byte[0])) {
             DecisionView.CurrentEntry entry =

@@ -17,7 +17,8 @@ for (const file of process.argv.slice(2)) {
   // Of equal values, a minimum or maximum shows the first. So the entries come in the order of a scan.
   entries.sort((one, other) => Buffer.compare(one.key, other.key));
   for (const { query, result } of queries) {
-    const options = { ...query, groupBy: query.group_by };
+    const { group_by: groupBy, ...others } = query;
+    const options = { ...others, groupBy };
     checked++;
     if (result === "refused") {
       await assert.rejects(search(entries, options), { name: "TypeError", message: /^'/ }, JSON.stringify(query));

@@ -98,7 +98,7 @@ final class Ask {
         return this;
     }
 
-    /** Its values meet the rules in so many entries. */
+    /** Marks the values as checked against the rules in the first {@code entries} entries of the ledger. */
     Ask checked(long entries) {
         check = new Batch.RuleCheck(entries, List.of());
         return this;

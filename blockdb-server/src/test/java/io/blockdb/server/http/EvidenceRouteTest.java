@@ -92,7 +92,10 @@ class EvidenceRouteTest {
                 assertFalse(data.contains("secret"));
                 assertEquals(!caller.equals(as.auditor), data.contains("120 EUR"));
                 assertEquals(!caller.equals(as.reader), data.contains("the-admin"));
-                assertEquals(!caller.equals(as.reader), data.contains("_erasures"));
+                // A reader needs the receipt of the erasure too, but does not get its reason.
+                assertEquals(
+                        !caller.equals(as.reader),
+                        evidence.revisions().get(0).erasure().value() != null);
             }
         }
         String without = data(server, "t&without_completeness=true", as.reader);

@@ -39,6 +39,11 @@ class EndUserCommandsTest {
         return result.out();
     }
 
+    private void assertShows(String expected, String line) {
+        String shown = done(line);
+        assertTrue(shown.contains(expected), shown);
+    }
+
     private String file(String name, String text) throws IOException {
         return Files.writeString(temp.resolve(name), text).toString();
     }
@@ -77,9 +82,9 @@ class EndUserCommandsTest {
                     .set("BLOCKDB_URL", "http://127.0.0.1:" + server.port())
                     .set("BLOCKDB_TOKEN", token);
             writeAndShow(id, id, "shop (" + id + ")");
-            assertTrue(done("watch -t t --from 0 --count 1").contains("ann, through " + id));
-            assertTrue(done("diff -t t --author shop/ann").contains("by ann, through shop"));
-            assertTrue(done("diff -t t --verified --author " + id).contains("by ann, through " + id));
+            assertShows("ann, through " + id, "watch -t t --from 0 --count 1 -o table");
+            assertShows("by ann, through shop", "diff -t t --author shop/ann");
+            assertShows("by ann, through " + id, "diff -t t --verified --author " + id);
             for (String name : List.of("shop", "shop/ann")) {
                 assertTrue(run("diff -t t --proved --author " + name).err().contains("has the id " + id), name);
             }

@@ -87,7 +87,8 @@ function read({ call, key }) {
   const message = text("main");
   const why = text("dialog[open]");
   const withheld = call === "get" && rows[0]?.value === "withheld";
-  const alarmed = withheld || all(".refusal, [data-state=failed]").length > 0 || /proof does not match/.test(message);
+  const refused = /proof does not match/.test(message) || (!mark && /prove the time of a block/.test(message));
+  const alarmed = withheld || refused || all(".refusal, [data-state=failed]").length > 0;
   const weak = mark?.dataset.state === "partly" && !/withheld/.test(mark.textContent);
   const unproved = weak ? ["time", "complete"] : mark?.dataset.state === "shards" ? ["transactions"] : [];
   return { end: alarmed ? "ALARM" : mark ? "ANSWER" : "ERROR", rows, unproved, message: why + message };

@@ -127,6 +127,9 @@ final class AnchorsIT {
                 Launched.prepare("timeout", "110", "bash", "-c", script).directory(temp.toFile());
         builder.environment().putAll(variables);
         builder.environment().put("BLOCKDB_COLOR", "never");
+        // Each audit is the first of its auditor, so its findings come from the anchors and not from its memory.
+        builder.environment()
+                .put("HOME", Files.createTempDirectory(temp, "home").toString());
         builder.environment()
                 .merge("PATH", Path.of(Launched.CLI).getParent().toString(), (old, bin) -> bin + ":" + old);
         Launched.Outcome outcome = Launched.run(builder);

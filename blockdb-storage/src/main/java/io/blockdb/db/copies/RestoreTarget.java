@@ -70,7 +70,7 @@ final class RestoreTarget {
     /** Creates the temporary directory. This shows at the start whether the target can be written. */
     void create() throws IOException {
         try {
-            fileSystem.createDirectories(temporary());
+            DataDirectory.claim(fileSystem, temporary());
         } catch (FileSystemException e) {
             throw new IOException(
                     "cannot write to " + target + ". This user needs the right to, and a symbolic link must"
@@ -94,11 +94,6 @@ final class RestoreTarget {
     /** Marks the directory as temporary, and deletes all that an earlier run has restored. */
     void clear() throws IOException {
         DataDirectory.unmarkAsPast(fileSystem, temporary());
-        Path ledger = temporary().resolve("ledger");
-        if (!fileSystem.isDirectory(ledger) || fileSystem.list(ledger).isEmpty()) {
-            // Without a ledger, the mark of an earlier run would count as a foreign file.
-            deleteAll(temporary().resolve(BackupFormat.PART_NAME));
-        }
         try (DataDirectory locked = DataDirectory.open(fileSystem, temporary(), false, true)) {
             LedgerId unknown = LedgerId.of(new byte[LedgerId.LENGTH]);
             prepare(locked.root(), new BackupFormat.Content(unknown, Ledger.GENESIS, 0, false, false, List.of()));

@@ -152,6 +152,17 @@ public final class DataDirectory implements Closeable {
         return new DataDirectory(fileSystem, root, true, null);
     }
 
+    /**
+     * Creates a directory with its lock file, unless they exist. A power failure can leave any part of a restore's files.
+     * Without the lock file, {@link #open} would refuse them as foreign.
+     */
+    public static void claim(FileSystem fileSystem, Path root) throws IOException {
+        fileSystem.createDirectories(root);
+        if (!fileSystem.exists(root.resolve(LOCK))) {
+            fileSystem.create(root.resolve(LOCK)).close();
+        }
+    }
+
     /** Makes a directory and its shards read-only, because they lack blocks that the ledger once had. */
     public static void markAsPast(FileSystem fileSystem, Path root) throws IOException {
         String text =

@@ -473,6 +473,7 @@ final class LedgerStateMachine extends DurableStateMachine {
         if (point == null || point.index() < 0) {
             return -1;
         }
+        storeMembers(point.index());
         engine.sync();
         point.write(directory, group());
         snapshot = new LedgerSnapshot(TermIndex.valueOf(point.term(), point.index()));

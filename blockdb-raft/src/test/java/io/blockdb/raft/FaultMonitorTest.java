@@ -17,6 +17,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -77,6 +79,29 @@ class FaultMonitorTest {
         members.awaitSettled();
         members.makeLeader("a");
         put(members.database("c"), "before");
+    }
+
+    /** A failed write leaves the file empty. */
+    @Test
+    void theLogIsPurgedOnlyWhenAFileNamesTheMembers() throws IOException {
+        try (Members members = Members.formedWithStableLeader(root)) {
+            members.awaitSettled();
+            String name = members.follower();
+            put(members.database(name), "before");
+            RaftServer.Division division = members.division(name);
+            Path file = division.getRaftStorage()
+                    .getStorageDir()
+                    .getCurrentDir()
+                    .toPath()
+                    .resolve("raft-meta.conf");
+            Files.write(file, new byte[0]);
+
+            members.purgeLog(name);
+
+            LogEntryProto stored = LogEntryProto.parseFrom(Files.readAllBytes(file));
+            assertEquals(3, stored.getConfigurationEntry().getPeersCount());
+            assertEquals(division.getRaftConf().getLogEntryIndex(), stored.getIndex());
+        }
     }
 
     @Test

@@ -1,26 +1,29 @@
 package io.blockdb.raft.ratis;
 
+import io.blockdb.raft.log.DurableFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.GroupMismatchException;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.jspecify.annotations.Nullable;
 
 /** A state machine that makes the syncs which Ratis leaves out. Each start of a group has a new one. */
 public class DurableStateMachine extends BaseStateMachine {
+    private static final String MEMBERS = "current/raft-meta.conf";
+
     final AppendQueue appends = new AppendQueue();
 
     private volatile @Nullable Path directory;
+    private volatile RaftServer.@Nullable Division division;
 
-    /** Only the thread that writes the log uses these two. */
-    private @Nullable RaftLog log;
-
+    /** Only the thread that writes the log uses this. */
     private @Nullable Object syncedFile;
 
     static DurableStateMachine of(RaftServer.Division division) {
@@ -52,13 +55,37 @@ public class DurableStateMachine extends BaseStateMachine {
     }
 
     private Object openFile() throws IOException {
+        RaftServer.Division known = division();
+        return known == null ? new Object() : OpenLogFile.stream(known.getRaftLog());
+    }
+
+    /**
+     * Change "members after a failed write": if Ratis cannot write its file of members, it only logs that. The file is then empty
+     * or outdated, and only the log names the members. So this must precede a purge of the log up to {@code index}.
+     */
+    protected final void storeMembers(long index) throws IOException {
+        RaftServer.Division known = division();
+        if (known == null) {
+            throw new IOException("this member is leaving its group");
+        }
+        RaftConfiguration members = known.getRaftConf();
+        long named = members.getLogEntryIndex();
+        if (named >= 0 && named <= index) {
+            DurableFile.replace(
+                    Objects.requireNonNull(directory).resolve(MEMBERS),
+                    LogProtoUtils.toLogEntryProto(members, null, named).toByteArray());
+        }
+    }
+
+    /** Null if the member began to leave its group before the first call. */
+    private RaftServer.@Nullable Division division() throws IOException {
         try {
-            if (log == null) {
-                log = getServer().join().getDivision(getGroupId()).getRaftLog();
+            if (division == null) {
+                division = getServer().join().getDivision(getGroupId());
             }
-            return OpenLogFile.stream(log);
+            return division;
         } catch (GroupMismatchException leaving) {
-            return new Object();
+            return null;
         }
     }
 }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.IExecutionExceptionHandler;
@@ -59,6 +60,7 @@ public final class Cli {
             code = fail(e, debug(line));
         } finally {
             session.cancellation().end();
+            session.out().unproved(List.of());
         }
         err.flush();
         return finish(code, help.toString(), debug(line));

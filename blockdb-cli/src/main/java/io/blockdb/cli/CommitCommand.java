@@ -2,8 +2,9 @@ package io.blockdb.cli;
 
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.text.CountFormat;
+import io.blockdb.cli.output.OutputFormat;
 import java.io.IOException;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 /** {@code commit}: commit the open transaction, in interactive mode. */
@@ -20,12 +21,13 @@ import picocli.CommandLine.Command;
         })
 public final class CommitCommand extends BaseCommand {
     @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
     public Integer call() throws IOException {
-        long height = SessionTransaction.commit(session());
-        out().line(
-                        height < 0
-                                ? "Transaction committed; it wrote nothing"
-                                : "Transaction committed in block " + CountFormat.format(height));
+        SessionTransaction.commit(session(), format());
         return ExitCode.DONE;
     }
 }

@@ -3,9 +3,13 @@ package io.blockdb.cli;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.TransactionDatabaseProvider;
 import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.proofs.VerifiedWrite;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
@@ -33,13 +37,21 @@ final class SessionTransaction {
     }
 
     /**
-     * Commits. Returns the height of the block with the writes, or -1 if there were none.
+     * Commits, and prints the height of the block with the writes, if there were any.
      *
      * @throws UsageException if no transaction is open
      */
-    static long commit(CliSession session) throws IOException {
+    static void commit(CliSession session, OutputFormat format) throws IOException {
         WriteResult written = Task.await(end(session).transaction().commit(List.of(), Runnable::run));
-        return written == null ? -1 : written.commit().height();
+        Long height = written == null ? null : written.commit().height();
+        if (format == OutputFormat.JSON) {
+            try (Rows rows = Rows.object(session.out(), List.of(Column.number("height", "")), false)) {
+                rows.add(height);
+            }
+        } else {
+            String where = height == null ? "; it wrote nothing" : " in block " + CountFormat.format(height);
+            session.out().line("Transaction committed" + where);
+        }
     }
 
     /** @throws UsageException if no transaction is open */

@@ -3,13 +3,14 @@ package io.blockdb.cli;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.proofs.VerifiedWrite;
 import io.blockdb.io.UserPath;
-import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -35,6 +36,11 @@ final class TxRunCommand extends BaseCommand {
     private VerifiedWrite verified;
 
     @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
     public Integer call() throws IOException {
         CliSession session = session();
         if (session.shared() != null) {
@@ -49,6 +55,8 @@ final class TxRunCommand extends BaseCommand {
     }
 
     private int run(CliSession session, InputStream script) throws IOException {
+        OutputFormat format = format();
+        session.format(formatGiven() ? format : null);
         return SharedDatabaseProvider.share(root(), session, false, source -> {
             SessionTransaction.begin(session, verified);
             int failed = new StatementLoop(session, new PipedLines(script)).run(true);
@@ -59,11 +67,7 @@ final class TxRunCommand extends BaseCommand {
             if (!SessionTransaction.isOpen(session)) {
                 throw new UsageException("the script has ended its transaction itself: leave out commit and rollback");
             }
-            long height = SessionTransaction.commit(session);
-            out().line(
-                            height < 0
-                                    ? "Transaction committed; it wrote nothing"
-                                    : "Transaction committed in block " + CountFormat.format(height));
+            SessionTransaction.commit(session, format);
             return ExitCode.DONE;
         });
     }

@@ -220,6 +220,10 @@ class DiffCommandTest {
                     .out()
                     .contains("\"gaps\":[{\"field\":\"n\",\"missing\":1,\"unreadable\":2}]"));
             assertTrue(run(diff + "n:number>1000").out().endsWith("there may be more\n"));
+            for (String more : List.of("jsonl", "json", "json --count", "json --kind deleted,changed")) {
+                String json = run(diff + "n:number>1000 -o " + more).out();
+                assertEquals(!mode.isEmpty(), json.contains("\"unproved\":[\"gaps\"]}"), json);
+            }
             // The record without the field was changed, not added.
             CliHarness.Result whole = run(diff + "n:number>1000 --kind added --count");
             assertEquals("1 added\n", whole.out());

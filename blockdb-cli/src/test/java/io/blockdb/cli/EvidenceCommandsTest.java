@@ -50,6 +50,8 @@ class EvidenceCommandsTest {
         String without = "evidence 04/1 -t pay --output FILE --without-completeness";
         says(ExitCode.DONE, "Reveals:   no key of another record", without);
         says(ExitCode.DONE, "Complete:  NOT proved", CHECK);
+        says(ExitCode.DONE, "is valid, but may lack entries", CHECK);
+        says(ExitCode.DONE, "\"unproved\":[\"complete\"]", CHECK + " -o json");
         says(ExitCode.DONE, "Complete:  proved", "evidence --prefix 03/ -t pay --output FILE");
         says(ExitCode.DONE, "Page:      the one that this release writes", CHECK);
         return says(ExitCode.DONE, "The evidence is valid", CHECK + " -o jsonl").out();

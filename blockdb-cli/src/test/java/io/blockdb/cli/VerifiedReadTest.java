@@ -71,6 +71,25 @@ final class VerifiedReadTest {
     }
 
     @Test
+    void aTransactionThatIsProvedInPartSaysSoInItsJson() {
+        cli.run("table", "create", "t", "--policy", "versioned").done();
+        String writes = "put b 1 -t t\nput c 1 -t t\ndelete c -t t\n";
+        CliHarness.Result script = cli.input(writes).run("tx", "run", "-", "--verified", "-o", "json");
+        assertEquals(0, script.exit(), script.err());
+        assertTrue(
+                script.out().matches("(\\{.*}\n){3}\\{\"height\":\\d+,\"unproved\":\\[\"deletes\"]}\n"), script.out());
+
+        // Only the commit says it, and no later command of the session.
+        CliHarness.Result session = cli.input("\\output json\nbegin --verified\n" + writes + "commit\nget a\n")
+                .run("interactive", "--bail");
+        List<String> marked =
+                session.out().lines().filter(line -> line.contains("unproved")).toList();
+        assertEquals(0, session.exit(), session.err());
+        assertTrue(marked.size() == 1 && marked.get(0).startsWith("{\"height\":"), session.out());
+        assertFalse(script.err().contains("✓") || session.err().contains("✓"));
+    }
+
+    @Test
     void givenKeyIsNotTrustedOnFirstUse() {
         String vkey = cli.run("key").done().strip();
         assertEquals(

@@ -32,6 +32,7 @@ final class JsonRows implements Rows {
             .build();
     private @Nullable JsonGenerator json;
     private long count;
+    private boolean saidUnproved;
 
     JsonRows(Output out, List<Column> columns, Shape shape, boolean base64) {
         this.out = out;
@@ -60,6 +61,11 @@ final class JsonRows implements Rows {
             if (i == lastBytes) {
                 generator.writeStringField("encoding", text ? "text" : "base64");
             }
+        }
+        if (!out.unproved().isEmpty()) {
+            generator.writeFieldName("unproved");
+            write(generator, out.unproved(), text);
+            saidUnproved = true;
         }
         generator.writeEndObject();
         generator.flush();
@@ -103,6 +109,9 @@ final class JsonRows implements Rows {
 
     @Override
     public void close() throws IOException {
+        if (!out.unproved().isEmpty() && !saidUnproved) {
+            add(); // The list is empty, or its verdict came after its last record.
+        }
         if (shape == Shape.ARRAY) {
             out.text(count == 0 ? "[]\n" : "\n]\n");
         }

@@ -3,6 +3,7 @@ package io.blockdb.cli.output;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /**
  * Standard output: results and nothing else, in UTF-8, buffered until {@link #flush}. Unlike a {@code PrintStream}, it
@@ -17,11 +18,21 @@ public final class Output extends OutputStream {
     private final Cancellation cancellation;
     private final byte[] buffer = new byte[BUFFER_SIZE];
     private int buffered;
+    private List<String> unproved = List.of();
 
     /** @param cancellation checked before every write, so that Ctrl-C also ends a long result */
     public Output(OutputStream target, Cancellation cancellation) {
         this.target = target;
         this.cancellation = cancellation;
+    }
+
+    /** Names what the running command could not check. Its JSON then says so in the field {@code unproved}. */
+    public void unproved(List<String> words) {
+        unproved = words;
+    }
+
+    public List<String> unproved() {
+        return unproved;
     }
 
     /** Writes a text and ends the line. */

@@ -103,6 +103,7 @@ public final class CheckEvidenceCommand extends BaseCommand {
             return ExitCode.NO;
         }
         EvidenceRows rows = new EvidenceRows(evidence);
+        out().unproved(evidence.complete() ? List.of() : List.of("complete"));
         if (!evidence.revisions().isEmpty() || format != OutputFormat.TABLE) {
             try (Rows table = Rows.of(format, session(), EvidenceRows.COLUMNS)) {
                 rows.addTo(table);

@@ -13,6 +13,7 @@ import io.blockdb.client.LedgerConflictException;
 import io.blockdb.client.OutcomeUnknownException;
 import io.blockdb.client.RefusedException;
 import io.blockdb.client.Verdict;
+import io.blockdb.client.Verdict.Caveat;
 import io.blockdb.client.trust.HttpProofs;
 import io.blockdb.client.trust.ProofSource;
 import io.blockdb.client.trust.TrustedDatabase;
@@ -33,6 +34,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +45,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread; for one command.
  */
 final class CheckedDatabase {
+    /** With these, a result is proved only in part. The others follow from the question, or a row's state shows them. */
+    private static final Set<Caveat> UNCHECKED =
+            Set.of(Caveat.TIME, Caveat.EXPIRY, Caveat.GAPS, Caveat.DELETES, Caveat.OTHER_WRITES);
+
     private final ErrorOutput messages;
     private final LedgerTrustStore memory;
     private final @Nullable String address;
@@ -215,16 +222,26 @@ final class CheckedDatabase {
         }
     }
 
-    /** Says on standard error what is proved, by whom, and what is not. */
-    static void print(CliSession session, String sentence, Verdict verdict) throws IOException {
-        ErrorOutput messages = session.messages();
-        session.out().flush();
-        messages.line(messages.style().good("✓") + " " + sentence);
-        printGrounds(messages, verdict);
+    /** Tells the command's JSON what could not be checked, in the words of the Python and JavaScript clients. */
+    static Verdict noted(CliSession session, Verdict verdict) {
+        session.out()
+                .unproved(verdict.unproved().stream()
+                        .filter(UNCHECKED::contains)
+                        .map(caveat -> caveat.name().toLowerCase(Locale.ROOT).replace('_', '-'))
+                        .toList());
+        return verdict;
     }
 
-    /** Says who has signed, and what is not proved. */
-    static void printGrounds(ErrorOutput messages, Verdict verdict) {
+    /**
+     * Says on standard error what is proved, by whom, and what is not.
+     *
+     * @param inPart replaces the tick and the sentence if something could not be checked
+     */
+    static void print(CliSession session, String sentence, String inPart, Verdict verdict) throws IOException {
+        ErrorOutput messages = session.messages();
+        session.out().flush();
+        boolean whole = verdict.unproved().stream().noneMatch(UNCHECKED::contains);
+        messages.line(whole ? messages.style().good("✓") + " " + sentence : inPart);
         verdict.keys().forEach(key -> messages.line("  Signed by: " + key));
         verdict.unproved().forEach(caveat -> messages.line("  " + caveat.sentence()));
     }

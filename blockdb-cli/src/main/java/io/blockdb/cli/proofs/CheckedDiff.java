@@ -80,7 +80,7 @@ public final class CheckedDiff {
                     change -> records.accept(change, sequence -> read.value(change.key(), sequence));
             Verdict verdict = proved ? read.proved(changes) : read.verified(changes);
             checked.remember();
-            return new Result(verdict, read.gaps());
+            return new Result(CheckedDatabase.noted(session, verdict), read.gaps());
         };
         try {
             return proved ? source.signing(db -> work.with(db, null)) : CheckedDatabase.reading(source, work);
@@ -99,12 +99,10 @@ public final class CheckedDiff {
                 : " with the author id '" + query.authors().get(0) + "'";
         String what = " of table " + Text.printable(query.table() + by) + ", as it is "
                 + StateRows.when(List.copyOf(verdict.heights().values()), -1);
-        if (verdict.unproved().contains(Verdict.Caveat.GAPS)) {
-            session.messages().line("The list may lack changes" + what + ": --where could not compare all values");
-            CheckedDatabase.printGrounds(session.messages(), verdict);
-        } else {
-            CheckedDatabase.print(
-                    session, (proved ? "These are all such changes" : "Receipts verify these changes") + what, verdict);
-        }
+        String why = verdict.unproved().contains(Verdict.Caveat.GAPS)
+                ? "--where could not compare all values"
+                : "the time of a block is not proved";
+        String sentence = (proved ? "These are all such changes" : "Receipts verify these changes") + what;
+        CheckedDatabase.print(session, sentence, "The list may lack changes" + what + ": " + why, verdict);
     }
 }

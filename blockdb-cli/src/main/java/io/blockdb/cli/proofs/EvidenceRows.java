@@ -83,7 +83,8 @@ record EvidenceRows(Evidence evidence) {
 
     /** What must follow the word "valid"; empty if nothing. */
     String exception() {
-        return withheld() == 0 ? "" : ", but withholds " + CountFormat.format(withheld(), "value");
+        String withholds = withheld() == 0 ? "" : ", but withholds " + CountFormat.format(withheld(), "value");
+        return withholds + (evidence.complete() ? "" : (withholds.isEmpty() ? ", but" : " and") + " may lack entries");
     }
 
     /** How many records it has, and which. */

@@ -165,7 +165,7 @@ public final class ProvedRead {
         receipt = read instanceof ReceiptRead receipts ? receipts.receipt() : null;
         shards = checked.trusted().all();
         checked.remember();
-        return read.verdict();
+        return CheckedDatabase.noted(session, read.verdict());
     }
 
     /** Says on standard error what is proved, by whom, and what is not. */
@@ -175,6 +175,7 @@ public final class ProvedRead {
                 ? -1
                 : shards.indexOf(found.heights().keySet().iterator().next());
         String when = StateRows.when(List.copyOf(found.heights().values()), shard);
-        CheckedDatabase.print(session, proved ? rows.sentence(when) : rows.verifiedSentence(when), found);
+        String sentence = proved ? rows.sentence(when) : rows.verifiedSentence(when);
+        CheckedDatabase.print(session, sentence, "The answer " + when + " is proved only in part", found);
     }
 }

@@ -10,7 +10,6 @@ import io.blockdb.cli.remote.RemoteStore;
 import io.blockdb.client.OutcomeUnknownException;
 import io.blockdb.client.ProvedCommit;
 import io.blockdb.client.RefusedException;
-import io.blockdb.client.Verdict.Caveat;
 import io.blockdb.client.trust.WriteCheck;
 import io.blockdb.client.wire.TxCalls;
 import io.blockdb.db.Commit;
@@ -24,7 +23,6 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -145,17 +143,14 @@ public final class VerifiedWrite {
         return new WriteResult(commit, place.ledger().toString(), proved.transaction());
     }
 
-    /** A write with a part that could not be checked gets no tick. */
     static void print(CliSession session, CheckedDatabase checked, String sentence, ProvedCommit proved)
             throws IOException {
         checked.remember();
-        Set<Caveat> open = proved.verdict().unproved();
-        if (open.contains(Caveat.DELETES) || open.contains(Caveat.OTHER_WRITES)) {
-            session.messages().line("The write is proved only in part");
-            CheckedDatabase.printGrounds(session.messages(), proved.verdict());
-        } else {
-            CheckedDatabase.print(session, sentence, proved.verdict());
-        }
+        CheckedDatabase.print(
+                session,
+                sentence,
+                "The write is proved only in part",
+                CheckedDatabase.noted(session, proved.verdict()));
     }
 
     static @Nullable LedgerId ledger(WriteResult hint) {

@@ -8,6 +8,7 @@ import io.blockdb.cli.Cli;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Streams;
+import io.blockdb.client.Verdict.Caveat;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.testing.Directories;
@@ -34,6 +35,14 @@ import java.util.stream.Stream;
 final class CommandLineDriver implements Driver {
     private static final Pattern KEY = Pattern.compile("blockdb/\\w+\\+\\w{8}\\+[\\w+/]{44}");
     private static final Pattern HEIGHTS = Pattern.compile("after \\D*(\\d+([.,]\\d+)*)");
+
+    /** What leaves a result proved only in part, and its word in JSON. */
+    private static final Map<Caveat, String> IN_PART = Map.of(
+            Caveat.TIME, "time",
+            Caveat.EXPIRY, "expiry",
+            Caveat.GAPS, "gaps",
+            Caveat.DELETES, "deletes",
+            Caveat.OTHER_WRITES, "other-writes");
 
     record Printed(int exit, String out, String err) {}
 
@@ -128,8 +137,8 @@ final class CommandLineDriver implements Driver {
                     case "history" -> List.of("history", key, "-o", "jsonl");
                     case "diff" -> List.of("diff", "--prefix", key, "--kind", "added,changed,deleted", "-o", "jsonl");
                     case "put" -> List.of("put", key, question.writes().get(0).value(), "-o", "json");
-                    case "batch" -> List.of("batch", "-");
-                    default -> List.of("tx", "run", "-");
+                    case "batch" -> List.of("batch", "-", "-o", "json");
+                    default -> List.of("tx", "run", "-", "-o", "json");
                 });
         arguments.add(question.proved() ? "--proved" : "--verified");
         if ((question.proved() && !question.isADiff()) || question.call().equals("get")) {
@@ -184,6 +193,10 @@ final class CommandLineDriver implements Driver {
         for (String line :
                 printed.out().lines().filter(each -> each.startsWith("{")).toList()) {
             ObjectNode row = (ObjectNode) Site.JSON.readTree(line);
+            row.remove("unproved");
+            if (row.isEmpty() || (question.isWrite() && !question.call().equals("put"))) {
+                continue;
+            }
             String key = row.path("key").asText(question.key());
             if (question.isADiff()) {
                 String state = row.path("after_state")
@@ -214,6 +227,9 @@ final class CommandLineDriver implements Driver {
         if (!known.containsAll(remembered)) {
             return "It trusts a key that the user has not seen. ";
         }
+        if (printed.exit() == ExitCode.DONE && !saysTheSameInJson(printed)) {
+            return "Its JSON, its tick and its verdict do not agree on what is unproved: " + printed.out();
+        }
         Question question = task.question();
         if (question.call().equals("get") && !question.proved() && printed.exit() == ExitCode.DONE) {
             Path value = Files.writeString(home.resolve("value"), rows.get(0).value());
@@ -224,6 +240,18 @@ final class CommandLineDriver implements Driver {
             return checked.exit() == ExitCode.DONE ? "" : "The saved receipt is not valid: " + checked.err();
         }
         return question.proved() && !question.isADiff() ? checkState(question, known, printed, rows) : "";
+    }
+
+    private static boolean saysTheSameInJson(Printed printed) throws IOException {
+        Set<String> open = IN_PART.entrySet().stream()
+                .filter(word -> printed.err().contains(word.getKey().sentence()))
+                .map(Map.Entry::getValue)
+                .collect(Collectors.toSet());
+        Set<String> said = new HashSet<>();
+        for (String line : printed.out().lines().toList()) {
+            Site.JSON.readTree(line).path("unproved").forEach(word -> said.add(word.asText()));
+        }
+        return said.equals(open) && open.isEmpty() == printed.err().contains("✓");
     }
 
     /** A file has no receipts of erasures, so its rows are compared by key and sequence. */

@@ -124,6 +124,9 @@ final class SealedFileTest {
         List<String> rows = new ArrayList<>();
         for (String line : printed.out().lines().toList()) {
             JsonNode row = Site.JSON.readTree(line);
+            if (!row.has("key")) {
+                continue;
+            }
             String state = row.get("state").asText();
             rows.add(row.get("key").asText() + " " + state
                     + (state.equals("put") ? " " + row.get("value").asText() : ""));
@@ -131,13 +134,18 @@ final class SealedFileTest {
         return rows;
     }
 
-    /** Each row is true or says that it is withheld, and then the first line of the verdict says that too. */
+    /** Each row is true or withheld. The verdict's first line names withheld values. It and the JSON name a possible gap. */
     private static boolean isTrue(Printed checked, List<String> truth) throws IOException {
         List<String> rows = rows(checked);
         boolean withholds = rows.stream().anyMatch(row -> row.endsWith(" withheld"));
-        return rows.stream().allMatch(row -> truth.contains(row) || row.endsWith(" withheld"))
+        String verdict = checked.err().lines().findFirst().orElseThrow();
+        boolean whole = rows.stream().filter(row -> !row.endsWith(" erasure")).count() == 3;
+        boolean mayLack = verdict.contains("may lack");
+        return (whole || mayLack)
+                && mayLack == checked.out().contains("\"unproved\":[\"complete\"]")
+                && rows.stream().allMatch(row -> truth.contains(row) || row.endsWith(" withheld"))
                 && rows.contains("c erased") == rows.contains("c erasure")
-                && withholds == checked.err().lines().findFirst().orElseThrow().contains("withholds");
+                && withholds == verdict.contains("withholds");
     }
 
     private List<Boolean> validInJavaScript() throws Exception {

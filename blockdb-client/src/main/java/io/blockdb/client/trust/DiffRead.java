@@ -307,6 +307,9 @@ public final class DiffRead {
                 : null;
         if (missing && erasure == null) {
             findings.leavesOpen(Caveat.WITHHELD_VALUES);
+            if (!query.where().isBlank()) {
+                findings.leavesOpen(Caveat.GAPS);
+            }
         }
         findings.restsOn(entry.checkpoint());
         noteExpiry(entry.expiresAt());

@@ -41,6 +41,7 @@ abstract class ConformanceContract {
     World world;
     LyingProxy proxy;
     private Path temp;
+    private SignatureCache signatures;
 
     abstract void start(World fresh) throws Exception;
 
@@ -51,6 +52,7 @@ abstract class ConformanceContract {
     @Timeout(600)
     void startServers(@TempDir Path directory) throws Exception {
         temp = directory;
+        signatures = new SignatureCache();
         world = new World(directory);
         start(world);
         proxy = new LyingProxy(world.truth());
@@ -58,6 +60,7 @@ abstract class ConformanceContract {
 
     @AfterAll
     void stopServers() throws IOException {
+        signatures.close();
         world.close();
         if (proxy != null) {
             proxy.close();

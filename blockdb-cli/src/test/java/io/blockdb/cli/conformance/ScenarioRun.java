@@ -3,14 +3,19 @@ package io.blockdb.cli.conformance;
 import io.blockdb.cli.conformance.Driver.CallOutcome;
 import io.blockdb.cli.conformance.Driver.Task;
 import io.blockdb.cli.conformance.Scenario.Asker;
+import io.blockdb.testing.lies.AnswerCache;
 import io.blockdb.testing.lies.Lie;
 import io.blockdb.testing.lies.LieGenerator;
+import io.blockdb.testing.lies.LieGenerator.Means;
 import io.blockdb.testing.lies.LyingProxy;
+import io.blockdb.testing.lies.OutcomeCache;
 import io.blockdb.testing.lies.Responder;
 import io.blockdb.testing.lies.RoundTrip;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.regex.Pattern;
 
@@ -30,6 +35,8 @@ final class ScenarioRun {
     private final Scenario scenario;
     private final Responder server;
     private final List<String> findings = new ArrayList<>();
+    private final Map<Task, OutcomeCache<CallOutcome>> heard = new HashMap<>();
+    private int calls;
     private CallOutcome honest;
     private CallOutcome last;
 
@@ -38,32 +45,55 @@ final class ScenarioRun {
         this.proxy = proxy;
         this.driver = driver;
         this.scenario = scenario;
-        this.server = world.serverOf(scenario.asker());
+        this.server = cached(world.serverOf(scenario.asker()));
+    }
+
+    private Responder cached(Responder real) {
+        return scenario.question().isWrite() ? real : new AnswerCache(real);
     }
 
     /** Tells at most {@code count} lies, and returns a line for each wrong outcome. */
     List<String> findings(int count, Random random) throws Exception {
+        long began = System.nanoTime();
         Task first = task();
         List<RoundTrip> recorded = tellTheTruth(first, "no lie");
         honest = last;
         if (count == 0 || !findings.isEmpty()) {
             return findings;
         }
-        List<Lie> all = LieGenerator.of(recorded, server, world.means(first)).stream()
+        Means means = world.means(first);
+        means.histories().replaceAll((name, other) -> cached(other));
+        List<Lie> all = LieGenerator.of(recorded, server, means).stream()
                 .filter(lie -> LIES.matcher(lie.name()).find())
                 .toList();
+        int told = 0;
         for (Lie lie : Lie.sample(all, count, random)) {
-            tell(lie, task(), "");
+            if (findings.size() >= FINDINGS_MAX) {
+                break;
+            }
+            told++;
+            Task task = task();
+            OutcomeCache<CallOutcome> outcomes = heard.computeIfAbsent(task, unused -> new OutcomeCache<>());
+            last = scenario.question().isWrite()
+                    ? null
+                    : outcomes.find(lie.teller().get());
+            if (last != null) {
+                note(lie.name(), new Judge(world, scenario, task, last).with(lie, List.of(), honest));
+                continue;
+            }
+            List<RoundTrip> exchanges = tell(lie, task, "");
+            outcomes.add(exchanges, last);
             // Without keys, the first lie may decide whom the verifier trusts.
             if (random.nextInt(CACHE_ODDS) == 0 && scenario.asker() != Asker.WITHOUT_KEYS) {
                 tell(lie, task().after(last), ", a second time");
                 tellTheTruth(task().after(last), "no lie, after " + lie.name());
                 tell(lie, task().after(last), ", after the truth");
             }
-            if (findings.size() >= FINDINGS_MAX) {
-                break;
-            }
         }
+        System.out.printf(
+                "[%s] %d of %d lies, %d calls, %d ms, %d findings%n",
+                scenario.name(), told, all.size(), calls, (System.nanoTime() - began) / 1_000_000, findings.size());
+        findings.forEach(System.out::println);
         return findings;
     }
 
@@ -73,15 +103,18 @@ final class ScenarioRun {
 
     private List<RoundTrip> tellTheTruth(Task task, String name) throws Exception {
         List<RoundTrip> told = proxy.answerWith(server);
+        calls++;
         last = driver.run(task);
         note(name, new Judge(world, scenario, task, last).withoutALie());
         return List.copyOf(told);
     }
 
-    private void tell(Lie lie, Task task, String when) throws Exception {
+    private List<RoundTrip> tell(Lie lie, Task task, String when) throws Exception {
         List<RoundTrip> told = proxy.answerWith(lie.teller().get());
+        calls++;
         last = driver.run(task);
         note(lie.name() + when, new Judge(world, scenario, task, last).with(lie, told, honest));
+        return List.copyOf(told);
     }
 
     private void note(String lie, List<String> faults) {

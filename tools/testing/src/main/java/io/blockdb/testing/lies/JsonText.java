@@ -83,7 +83,16 @@ record JsonText(String document, String path, int start, int end, List<JsonText>
 
     @Nullable
     JsonText at(String wanted) {
-        return all().filter(value -> value.path.equals(wanted)).findFirst().orElse(null);
+        if (path.equals(wanted)) {
+            return this;
+        }
+        for (JsonText child : children) {
+            JsonText found = wanted.startsWith(child.path) ? child.at(wanted) : null;
+            if (found != null) {
+                return found;
+            }
+        }
+        return null;
     }
 
     /** The whole text, with another value in this one's place. */

@@ -85,9 +85,13 @@ public final class LyingProxy implements AutoCloseable {
             return server.answer(request);
         }
         Call current = call;
-        Reply reply = current.responder().answer(request);
-        current.exchanges().add(new RoundTrip(request, reply));
-        return reply;
+        Reply reply = Reply.LOST;
+        try {
+            reply = current.responder().answer(request);
+            return reply;
+        } finally {
+            current.exchanges().add(new RoundTrip(request, reply));
+        }
     }
 
     private static Request read(InputStream in) throws IOException {

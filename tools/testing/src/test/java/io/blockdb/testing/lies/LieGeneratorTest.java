@@ -1,6 +1,8 @@
 package io.blockdb.testing.lies;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.testing.Seed;
@@ -11,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** A lie that changed nothing would let every verifier pass. */
@@ -112,6 +115,42 @@ class LieGeneratorTest {
                 .get();
         assertEquals("now", lie.answer(write).body());
         assertEquals("then", lie.answer(ASKED).body());
+    }
+
+    @Test
+    void anAnswerIsFetchedOnceUntilTheLedgerGrows() throws IOException {
+        AtomicInteger fetched = new AtomicInteger();
+        AtomicInteger blocks = new AtomicInteger();
+        Responder cache = new AnswerCache(request -> ok(
+                request.target().endsWith("/checkpoints")
+                        ? blocks.toString()
+                        : request.target().endsWith("/grows")
+                                ? "" + blocks.incrementAndGet()
+                                : "" + fetched.incrementAndGet()));
+        cache.answer(ASKED);
+        Reply kept = cache.answer(ASKED);
+        assertEquals(kept, cache.answer(ASKED));
+        assertNotEquals(kept, cache.answer(new Request("GET", ASKED.target(), Map.of("authorization", "x"), "")));
+        assertEquals(kept, cache.answer(ASKED));
+        cache.answer(ASKED.withTarget("/api/v1/grows"));
+        assertNotEquals(kept, cache.answer(ASKED));
+    }
+
+    @Test
+    void onlyTheSameAnswersToAllRequestsHaveAKnownOutcome() throws IOException {
+        Request second = ASKED.withTarget("/api/v1/get/b");
+        OutcomeCache<String> outcomes = new OutcomeCache<>();
+        outcomes.add(List.of(new RoundTrip(ASKED, ok("1")), new RoundTrip(second, ok("1"))), "passed");
+        outcomes.add(List.of(new RoundTrip(ASKED, ok("1"))), "ended early");
+        outcomes.add(List.of(new RoundTrip(ASKED, ok("2"))), "refused");
+        outcomes.add(
+                List.of(new RoundTrip(ASKED, ok("3")), new RoundTrip(new Request("POST", "/", Map.of(), ""), ok("3"))),
+                "wrote");
+        assertEquals("passed", outcomes.find(request -> ok("1")));
+        assertEquals("refused", outcomes.find(request -> ok("2")));
+        assertNull(outcomes.find(request -> ok("3")));
+        assertNull(outcomes.find(request -> ok(request.equals(second) ? "2" : "1")));
+        assertNull(outcomes.find(request -> new Reply(404, Map.of(), "1")));
     }
 
     @Test

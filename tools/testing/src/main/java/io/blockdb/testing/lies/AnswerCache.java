@@ -1,0 +1,48 @@
+package io.blockdb.testing.lies;
+
+import io.blockdb.testing.lies.RoundTrip.Reply;
+import io.blockdb.testing.lies.RoundTrip.Request;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A server that nobody writes to, whose answers are fetched once. A read may still add a block, such as one with a root of
+ * state. Then all older answers are dropped, because a client would refuse a lie that is made from them merely for its age.
+ */
+public final class AnswerCache implements Responder {
+    private final Responder server;
+    private final Map<List<String>, Reply> answers = new HashMap<>();
+    private String checkpoints = "";
+
+    /** Begins without answers. */
+    public AnswerCache(Responder server) {
+        this.server = server;
+    }
+
+    @Override
+    public synchronized Reply answer(Request request) throws IOException {
+        if (!request.isGet() || request.target().startsWith("/api/v1/tx")) {
+            return server.answer(request);
+        }
+        List<String> question = List.of(
+                request.target(),
+                request.headers().getOrDefault("accept", ""),
+                request.headers().getOrDefault("authorization", ""));
+        Reply reply = answers.get(question);
+        if (reply != null) {
+            return reply;
+        }
+        reply = server.answer(request);
+        String now =
+                server.answer(request.withTarget("/api/v1/ledger/checkpoints")).body();
+        if (!now.equals(checkpoints)) {
+            answers.clear();
+            checkpoints = now;
+        } else if (reply.status() < 500) {
+            answers.put(question, reply);
+        }
+        return reply;
+    }
+}

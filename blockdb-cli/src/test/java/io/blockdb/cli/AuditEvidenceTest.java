@@ -29,6 +29,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -111,33 +112,52 @@ class AuditEvidenceTest {
         assertSays(NO, "all evidence is read again", scene.auditBucket());
     }
 
-    /** Between two audits the operator shows any of his earlier states. Then he shows a rewrite with a new stamp. */
+    /**
+     * The operator has the key and a past. After an honest audit he shows any of his ledgers with the stamps of any other.
+     * Then he shows a rewrite with a new stamp.
+     */
     @Test
     @Tag("full")
     void noRunsInBetweenMakeAnAuditForget() throws Exception {
-        scene.stamp(scene.write("first"), Duration.ZERO);
-        Path early = scene.copy();
-        Checkpoint honest = scene.write("true");
-        Path unstamped = scene.copy();
-        scene.stamp(honest, Duration.ZERO);
-        Path audited = scene.copy();
-        Directories.delete(scene.cli.directory().resolve("anchors"));
-        Path withoutStamps = scene.copy();
-        scene.goBackTo(early);
+        Map<String, Path> states = new LinkedHashMap<>();
+        scene.write("first");
+        states.put("unstamped", scene.copy());
+        scene.stamp(scene.write("second"), Duration.ZERO);
+        states.put("early", scene.copy());
+        scene.stamp(scene.write("true"), Duration.ZERO);
+        states.put("audited", scene.copy());
+        scene.goBackTo(states.get("early"));
         scene.stamp(scene.write("false"), Duration.ZERO);
-        Path rewritten = scene.copy();
-        for (Path between : List.of(early, unstamped, withoutStamps, rewritten)) {
-            for (String option : List.of("--full", "--max-age=1d", "--max-age=2d")) {
-                scene.cli.set("HOME", Files.createTempDirectory(temp, "home").toString());
-                List<Result> runs = new ArrayList<>();
-                for (Path shown : List.of(audited, between, rewritten)) {
-                    scene.goBackTo(shown);
-                    runs.add(scene.audit("--stamp-ca", scene.stampRoot(), runs.size() == 1 ? option : "--full"));
+        states.put("rewritten", scene.copy());
+        List<String> findings = new ArrayList<>();
+        for (String ledger : states.keySet()) {
+            for (String stamps : states.keySet()) {
+                for (String option : List.of("--full", "--max-age=1d", "--max-age=2d")) {
+                    scene.cli.set(
+                            "HOME", Files.createTempDirectory(temp, "home").toString());
+                    assertSays(DONE, "✓", audit(states.get("audited"), states.get("audited"), "--full"));
+                    audit(states.get(ledger), states.get(stamps), option);
+                    Result last = audit(states.get("rewritten"), states.get("rewritten"), "--full");
+                    if (last.exit() != NO || !last.out().contains("The history was changed")) {
+                        findings.add("[the " + ledger + " ledger with the " + stamps + " stamps, " + option + "] "
+                                + last.out().lines().findFirst().orElse(last.err()));
+                    }
                 }
-                assertSays(DONE, "✓", runs.get(0));
-                assertSays(NO, "The history was changed", runs.get(2));
             }
         }
+        assertEquals(List.of(), findings);
+    }
+
+    private Result audit(Path ledger, Path stamps, String option) throws Exception {
+        scene.goBackTo(ledger);
+        Path anchors = scene.cli.directory().resolve("anchors");
+        if (Files.exists(anchors)) {
+            Directories.delete(anchors);
+        }
+        if (Files.exists(stamps.resolve("anchors"))) {
+            Directories.copy(stamps.resolve("anchors"), anchors);
+        }
+        return scene.audit("--stamp-ca", scene.stampRoot(), option);
     }
 
     @Test

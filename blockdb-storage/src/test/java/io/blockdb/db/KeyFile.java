@@ -69,11 +69,16 @@ record KeyFile(List<String> lines) {
                 .findAny()
                 .orElseThrow(GeneralSecurityException::new);
         byte[] key = hmac(HEX.parseHex(line.substring(17)), "BlockDB backup object", Arrays.copyOfRange(part, 10, 42));
-        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        cipher.init(Cipher.DECRYPT_MODE, new SecretKeySpec(key, "AES"), new GCMParameterSpec(128, new byte[12]));
-        cipher.updateAAD(part, 0, 42);
-        cipher.updateAAD(place.getBytes(UTF_8));
-        return cipher.doFinal(part, 42, length - 46);
+        ByteArrayOutputStream plain = new ByteArrayOutputStream();
+        for (int at = 42, number = 0; at < length - 4; at += 4096 + 16, number++) {
+            byte[] nonce = ByteBuffer.allocate(12).putInt(8, number).array();
+            Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+            cipher.init(Cipher.DECRYPT_MODE, new SecretKeySpec(key, "AES"), new GCMParameterSpec(128, nonce));
+            cipher.updateAAD(part, 0, 42);
+            cipher.updateAAD(place.getBytes(UTF_8));
+            plain.writeBytes(cipher.doFinal(part, at, Math.min(4096 + 16, length - 4 - at)));
+        }
+        return plain.toByteArray();
     }
 
     private static byte[] hmac(byte[] key, String label, byte[] salt) {

@@ -31,10 +31,13 @@ final class BucketCipher {
     private static final int SALT_AT = ID_AT + 8;
     private static final int HEAD_LENGTH = SALT_AT + 32;
     private static final int TAG_LENGTH = 16;
-    private static final int OVERHEAD = HEAD_LENGTH + TAG_LENGTH + Integer.BYTES;
+    private static final int LENGTH_MIN = HEAD_LENGTH + TAG_LENGTH + Integer.BYTES;
 
-    /** Each object has a key of its own, so the nonce can be constant. */
-    private static final GCMParameterSpec NONCE = new GCMParameterSpec(8 * TAG_LENGTH, new byte[12]);
+    /**
+     * The plain bytes under one tag. The JVM uses the processor's AES instructions only after some thousand calls, and is 30
+     * times slower until then. With one call for each object, a restore never gets there.
+     */
+    private static final int SEGMENT_LENGTH = 4096;
 
     private final BackupEncryption keys;
     private final String url;
@@ -66,14 +69,14 @@ final class BucketCipher {
         byte[] salt = new byte[HEAD_LENGTH - SALT_AT];
         random.nextBytes(salt);
         // The kind stays in front. So an older release sees a newer format, and no damage that it would repair.
-        ByteBuffer out = ByteBuffer.allocate(plain.length + OVERHEAD).put(plain.length == 0 ? 0 : plain[0]);
+        ByteBuffer out = ByteBuffer.allocate(plain.length + LENGTH_MIN + plain.length / SEGMENT_LENGTH * TAG_LENGTH)
+                .put(plain.length == 0 ? 0 : plain[0]);
         byte[] object = out.put((byte) VERSION)
                 .put(HexFormat.of().parseHex(id))
                 .put(salt)
                 .array();
         try {
-            cipher(Cipher.ENCRYPT_MODE, Objects.requireNonNull(keys.derive(id, salt)), object, name, part)
-                    .doFinal(plain, 0, plain.length, object, HEAD_LENGTH);
+            convert(Cipher.ENCRYPT_MODE, Objects.requireNonNull(keys.derive(id, salt)), name, part, plain, object);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this JDK cannot encrypt with AES-256-GCM", e);
         }
@@ -83,7 +86,7 @@ final class BucketCipher {
 
     /** Undoes {@link #encrypt}. */
     byte[] decrypt(String name, long part, byte[] object) throws IOException {
-        boolean encrypted = object.length >= OVERHEAD && object[1] == VERSION;
+        boolean encrypted = object.length >= LENGTH_MIN && object[1] == VERSION;
         if (!encrypted && !isOn()) {
             return object;
         }
@@ -100,9 +103,14 @@ final class BucketCipher {
         if (key == null) {
             throw lacksKey(name + " needs the key " + id);
         }
+        int body = object.length - LENGTH_MIN;
+        if (body % (SEGMENT_LENGTH + TAG_LENGTH) >= SEGMENT_LENGTH) {
+            throw new CorruptionException(
+                    name, 0, 0, "the object was changed: it ends within a tag, or after a full segment");
+        }
+        byte[] plain = new byte[body - body / (SEGMENT_LENGTH + TAG_LENGTH) * TAG_LENGTH];
         try {
-            byte[] plain = cipher(Cipher.DECRYPT_MODE, key, object, name, part)
-                    .doFinal(object, HEAD_LENGTH, object.length - HEAD_LENGTH - Integer.BYTES);
+            convert(Cipher.DECRYPT_MODE, key, name, part, plain, object);
             confirm();
             return plain;
         } catch (AEADBadTagException e) {
@@ -118,12 +126,34 @@ final class BucketCipher {
                 + evidence + ". Name the right key file with --backup-key, or in the server's setting backup.key_file");
     }
 
-    private static Cipher cipher(int mode, byte[] key, byte[] object, String name, long part)
+    /**
+     * Fills one of the two arrays from the other. Each object has a key of its own, so the nonce is the segment's number. Only
+     * the last segment is not full, so an object cannot be cut after a tag.
+     */
+    private static void convert(int mode, byte[] key, String name, long part, byte[] plain, byte[] object)
             throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        cipher.init(mode, new SecretKeySpec(key, "AES"), NONCE);
-        cipher.updateAAD(object, 0, HEAD_LENGTH);
-        cipher.updateAAD((name + " " + part).getBytes(UTF_8));
-        return cipher;
+        SecretKeySpec secret = new SecretKeySpec(key, "AES");
+        byte[] place = (name + " " + part).getBytes(UTF_8);
+        byte[] associated = ByteBuffer.allocate(HEAD_LENGTH + place.length)
+                .put(object, 0, HEAD_LENGTH)
+                .put(place)
+                .array();
+        ByteBuffer nonce = ByteBuffer.allocate(12);
+        for (int number = 0; number <= plain.length / SEGMENT_LENGTH; number++) {
+            int plainAt = number * SEGMENT_LENGTH;
+            int objectAt = HEAD_LENGTH + plainAt + number * TAG_LENGTH;
+            int length = Math.min(SEGMENT_LENGTH, plain.length - plainAt);
+            cipher.init(
+                    mode,
+                    secret,
+                    new GCMParameterSpec(8 * TAG_LENGTH, nonce.putInt(8, number).array()));
+            cipher.updateAAD(associated);
+            if (mode == Cipher.ENCRYPT_MODE) {
+                cipher.doFinal(plain, plainAt, length, object, objectAt);
+            } else {
+                cipher.doFinal(object, objectAt, length + TAG_LENGTH, plain, plainAt);
+            }
+        }
     }
 }

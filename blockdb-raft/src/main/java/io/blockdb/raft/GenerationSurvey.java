@@ -8,10 +8,13 @@ import io.blockdb.raft.generations.FoundWrites;
 import io.blockdb.raft.generations.GenerationArbiter;
 import io.blockdb.raft.generations.GenerationReport;
 import io.blockdb.raft.log.Generation;
+import io.blockdb.raft.log.RaftPositions;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,7 +36,7 @@ final class GenerationSurvey {
     private final List<MemberInfo> servers;
 
     /** A confirmed leader of a shard, with the length of its ledger at that moment. */
-    private record Leader(Channel channel, long blocks) {
+    private record Leader(Channel channel, RaftGroupId group, long blocks) {
         Hash hashOf(long height) throws IOException {
             return Task.await(MemberService.state(channel, height + 1, ANSWER_MILLIS))
                     .lastHash();
@@ -48,7 +51,14 @@ final class GenerationSurvey {
         }
 
         FoundWrites writesFrom(long height) throws IOException {
-            return height < blocks && BlockTransfer.find(channel, height, FoundWrites::areIn) != null
+            return writesFrom(height, any -> true);
+        }
+
+        FoundWrites writesFrom(long height, Predicate<LedgerBlock> counts) throws IOException {
+            return height < blocks
+                            && BlockTransfer.find(
+                                            channel, height, block -> counts.test(block) && FoundWrites.areIn(block))
+                                    != null
                     ? FoundWrites.SOME
                     : FoundWrites.NONE;
         }
@@ -84,6 +94,8 @@ final class GenerationSurvey {
                 Math.abs(clockOffsetMillis) + host.config.times().maxClockSkew().toMillis();
         FoundWrites ofOlder = FoundWrites.NONE;
         FoundWrites ofNewer = FoundWrites.NONE;
+        FoundWrites inherited = FoundWrites.NONE;
+        boolean olderWentOn = false;
         for (int shard = 0; shard < host.settings.shards(); shard++) {
             Leader before = leader(Math.min(own.generation(), other), shard);
             Leader after = leader(newer, shard);
@@ -93,7 +105,10 @@ final class GenerationSurvey {
                         height -> !before.hashOf(height).equals(after.hashOf(height)));
                 long since = before.heightAt(newer - doubt);
                 ofOlder = ofOlder.and(before.writesFrom(Math.max(fork, since)));
-                ofNewer = ofNewer.and(after.writesFrom(fork));
+                ofNewer = ofNewer.and(after.writesFrom(
+                        fork, block -> RaftPositions.termIndex(before.group(), block.position()) == null));
+                inherited = inherited.and(after.writesFrom(fork));
+                olderWentOn |= before.writesFrom(fork) == FoundWrites.SOME;
             } else if (shard == 0) {
                 throw new IOException("one of them has no leader now");
             } else {
@@ -102,7 +117,13 @@ final class GenerationSurvey {
                         .and(after == null ? FoundWrites.UNKNOWN : after.writesFrom(after.heightAt(newer)));
             }
         }
-        arbiter.judge(other, ofOlder, ofNewer, !own.verdict(other).serves());
+        // A recovery also applies proposals that were never committed. They do not count against a cluster that went on
+        // without them.
+        arbiter.judge(
+                other,
+                ofOlder,
+                olderWentOn ? ofNewer : ofNewer.and(inherited),
+                !own.verdict(other).serves());
     }
 
     private List<MemberInfo> serversOf(long generation) {
@@ -125,6 +146,7 @@ final class GenerationSurvey {
                     Channel channel = channels.toAnyCluster(server.raftAddress());
                     return new Leader(
                             channel,
+                            RaftGroupId.valueOf(replica.group()),
                             MemberService.confirm(channel, ANSWER_MILLIS).blocks());
                 }
             } catch (IOException e) {

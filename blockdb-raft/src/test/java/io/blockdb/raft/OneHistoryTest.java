@@ -3,6 +3,7 @@ package io.blockdb.raft;
 import static io.blockdb.raft.Members.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -166,6 +167,29 @@ class OneHistoryTest {
         members.assertIdentical();
     }
 
+    /** The old cluster has proposed the write, and its majority lacks it. It may have been acknowledged or not. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aProposalFromBeforeTheRecoveryCountsOnlyIfTheOldClusterHasNotGoneOn(boolean goesOn) throws IOException {
+        leaveWriteOnlyOnC("in doubt", 0);
+        splitOff();
+        assertArrayEquals(VALUE, members.database("c").get(bytes("in doubt")));
+
+        startWithoutPeers("a");
+        startWithoutPeers("b");
+        BlockDb old = members.database("a");
+        if (goesOn) {
+            old.put(bytes("after"), VALUE);
+        }
+        introduce();
+        String loser = goesOn ? "c" : "a";
+        Members.await(
+                loser + " gives way", () -> !members.member(loser).problem().isEmpty());
+        assertFalse(members.member(loser).problem().contains("until you choose"));
+        awaitDefeat(loser, "this member has stopped");
+        members.database(goesOn ? "a" : "c").put(bytes("at last"), VALUE);
+    }
+
     /** The old members do not know the new address, and the new one has been restarted since the recovery. */
     @Test
     void aMinorityStopsNobodyAndAReturningMajorityStopsBeforeItServes() throws IOException {
@@ -241,10 +265,8 @@ class OneHistoryTest {
         awaitProblem("c", "The operator has chosen that one");
     }
 
-    /** With more elections behind it, the member has the higher term, and wins the next one. */
-    @ParameterizedTest
-    @ValueSource(ints = {0, 6})
-    void theOnlyCopyOfWhatAMajorityHasForgottenSaysSoAndCanBeChosen(int elections) throws IOException {
+    /** Stops all members, and sets the other two back to copies from before a write. */
+    private void leaveWriteOnlyOnC(String key, int elections) throws IOException {
         List<String> majority = List.of("a", "b");
         members.close();
         for (String name : majority) {
@@ -254,11 +276,21 @@ class OneHistoryTest {
         for (int i = 0; i < elections; i++) {
             members.makeLeader(majority.get(i % 2));
         }
-        members.database("c").put(bytes("forgotten"), VALUE);
+        members.database("c").put(bytes(key), VALUE);
         members.close();
         for (String name : majority) {
             members.wipe(name);
             Files.move(members.directory(name + ".copy"), members.directory(name));
+        }
+    }
+
+    /** With more elections behind it, the member has the higher term, and wins the next one. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 6})
+    void theOnlyCopyOfWhatAMajorityHasForgottenSaysSoAndCanBeChosen(int elections) throws IOException {
+        List<String> majority = List.of("a", "b");
+        leaveWriteOnlyOnC("forgotten", elections);
+        for (String name : majority) {
             members.start(name);
         }
         majority.forEach(members::database);

@@ -6,15 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +39,35 @@ class FoundWritesTest {
             }
         }
         assertEquals(ofClient + " true", found + " " + (read > first));
+    }
+
+    @Test
+    void ofATransactionOverShardsOnlyTheCommitCounts(@TempDir Path root) throws IOException {
+        try (BlockDb db = BlockDb.open(root.resolve("part"), Options.defaults());
+                BlockDb home = BlockDb.open(root.resolve("home"), Options.defaults())) {
+            ShardLayout layout = new ShardLayout(
+                    1, List.of(home.keys().get(0).key(), db.keys().get(0).key()));
+            db.shard().declare(layout);
+            db.createTable(TABLE, TablePolicy.VERSIONED, true);
+            assertNewBlocks(true, db);
+            Operation put = new Operation.Put(TABLE, KEY, KEY, 0);
+            for (long decision : new long[] {Operation.EndPart.ABORTED, 7}) {
+                write(db, put, new Operation.Prepare("t" + decision, layout.ledger(0), 1));
+                assertNewBlocks(false, db);
+                write(db, new Operation.EndPart("t" + decision, decision));
+                assertNewBlocks(false, db);
+            }
+            write(db, new Operation.EndTransaction("given-up", false, "its coordinator is gone"));
+            assertNewBlocks(false, db);
+            write(db, new Operation.Decide("committed", List.of()));
+            assertNewBlocks(true, db);
+            write(db, put, new Operation.EndTransaction("in-one-shard", true, ""));
+            assertNewBlocks(true, db);
+        }
+    }
+
+    private static void write(BlockDb db, Operation... batch) throws IOException {
+        db.shard().write("", List.of(batch), List.of(), null);
     }
 
     @Test

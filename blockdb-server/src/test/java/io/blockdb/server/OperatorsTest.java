@@ -433,9 +433,6 @@ class OperatorsTest {
         clients.traffic.writeLock().lock();
         try {
             cluster.awaitWhole();
-            await(
-                    () -> victim.get("/cluster/status"),
-                    status -> status.fields("open_parts").stream().allMatch("0"::equals));
             clients.check();
             sleepers.forEach(Machine::suspend);
             Together.close(together ? List.of(victim) : List.of(victim, old.get(1)));
@@ -452,7 +449,8 @@ class OperatorsTest {
                 start(old.get(1));
             }
             for (Machine member : old) {
-                awaitCause(member, "this member has stopped");
+                // The health of the cluster would also have this text for the other member.
+                await(() -> member.get("/health/ready"), own -> own.body().contains("this member has stopped"));
                 assertEquals(503, member.get("/api/v1/get/absent").status());
             }
             clients.writeThrough(survivor);

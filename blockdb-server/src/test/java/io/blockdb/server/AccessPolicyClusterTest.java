@@ -81,6 +81,7 @@ final class AccessPolicyClusterTest {
             restart(cluster, careful.get(0), Map.of());
             await("two of three open it", () -> careless.get(GET).status() == 200);
             assertEquals(401, careful.get(1).get(GET).status());
+            Machines.awaitCause(careless, careful.get(1).name + ": it has auth.enabled, but most members do not");
         }
     }
 

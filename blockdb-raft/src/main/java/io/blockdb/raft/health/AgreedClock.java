@@ -107,7 +107,7 @@ public final class AgreedClock implements Environment.Clock {
         return jump == 0
                 ? deviation
                 : "its clock has jumped " + (jump > 0 ? "ahead" : "back") + " by " + MessageTimeFormat.length(jump)
-                        + ", and no other member has the new time. Set the clock. If it is right, restart the server, or"
+                        + ", and no steady clock has the new time. Set the clock. If it is right, restart the server, or"
                         + " wait 10 minutes";
     }
 

@@ -107,8 +107,12 @@ public record AccessPolicy(Map<String, Long> levels) {
         return new AccessPolicy(stricter);
     }
 
-    /** Says which settings are weaker than those of the majority, and names no table. Empty if none is. */
+    /** Says which settings are weaker than those of the majority, or that only a minority authenticates. Names no table. */
     public String weakness(AccessPolicy majority) {
+        if (isOn(AuthSettings.ENABLED) && !majority.equals(NONE) && !majority.isOn(AuthSettings.ENABLED)) {
+            return "it has auth.enabled, but most members do not. Anybody can read and write through those."
+                    + " Give all members the same auth.enabled";
+        }
         String weaker = majority.levels.keySet().stream()
                 .filter(name -> level(name) < majority.level(name))
                 .map(name -> name.startsWith(LOGGED) ? AuthSettings.AUDIT_READS.path() : name)

@@ -174,13 +174,13 @@ java_flags() {
             prefer -XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem
             # With its default limits for inlining, the JIT compiler keeps a processor busy for a long time after a start.
             prefer -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9
-            # While other threads unpack gzip, these JDKs cannot collect. After two tries they report a full heap.
-            if [ "$java_major" -lt 22 ]; then
-                java_options="$java_options -XX:+UnlockDiagnosticVMOptions"
-                prefer -XX:GCLockerRetryAllocationCount=100
-            fi
             ;;
     esac
+    # While another thread works on LZ4 or gzip, these JDKs cannot collect. After two tries they report a full heap.
+    if [ "$java_major" -lt 22 ]; then
+        java_options="$java_options -XX:+UnlockDiagnosticVMOptions"
+        prefer -XX:GCLockerRetryAllocationCount=100
+    fi
     if [ "$java_major" -ge 23 ]; then # Chronicle Bytes works on memory through Unsafe
         java_options="$java_options --sun-misc-unsafe-memory-access=allow"
     fi

@@ -193,6 +193,16 @@ final class LauncherIT {
         assertFalse(hashing.contains("TieredStopAtLevel"), hashing);
     }
 
+    @Test
+    void everyProgramWaitsForACollectionThatNativeCodeHoldsUp() throws Exception {
+        for (String arguments : List.of(
+                javaArguments("X", "", "blockdb-cli", "get"),
+                javaArguments("X", "", "blockdb-cli", "import"),
+                javaArguments("X", "", "blockdb-server"))) {
+            assertTrue(arguments.contains("-XX:GCLockerRetryAllocationCount=100"), arguments);
+        }
+    }
+
     /** The arguments that a launcher gives to a JVM, which only prints them. */
     private String javaArguments(String variable, String value, String... command) throws Exception {
         Path jdk = temp.resolve("printing jdk");

@@ -99,6 +99,19 @@ class SmallHeapTest {
     }
 
     @Test
+    void aVerySmallHeapKeepsRoomForEverythingElse() {
+        for (long heap = 32; heap < 100; heap++) {
+            Options fitted = fit(Options.defaults(), heap);
+            long taken = fitted.memtableSizeLimit() * fitted.memtablesMax() + fitted.pageCacheSize();
+            assertTrue(heap * MEGABYTE - taken >= 24 * MEGABYTE, fitted::toString);
+        }
+        Options asked = Options.defaults().withPageCacheSize(12 * MEGABYTE);
+        fit(asked, 40);
+        assertTrue(notes.get(0).contains("a heap of 48 MB"), notes::toString);
+        assertEquals(12 * MEGABYTE, fit(asked, 48).pageCacheSize());
+    }
+
+    @Test
     void theMemtablesOfAReadOnlyOpenFitTogetherBecauseNoneIsFlushed() {
         for (long heap = 16; heap < 980; heap += 7) {
             Options fitted = fit(Options.defaults().withReadOnly(true), heap);

@@ -13,6 +13,12 @@ import java.util.Locale;
 public final class HeapSizing {
     private static final int SHARES = 3;
 
+    /** What classes, batches and a compaction need in any heap. In a very small one, that is more than a third. */
+    private static final long RESERVE = 24 << 20;
+
+    /** The reserve never reduces a share below this part of the heap. */
+    private static final int SHARES_MAX = 8;
+
     /**
      * SSTables are limited to an eighth of the heap, because a compaction keeps a hash of each key of the file that it
      * writes.
@@ -30,7 +36,8 @@ public final class HeapSizing {
      * @param notes receives a sentence for each limit that the user set and that does not fit
      */
     public static Options fit(Options asked, long heap, List<String> notes) {
-        long share = Math.max(SMALLEST, heap / SHARES);
+        long besideReserve = Math.max(heap / SHARES_MAX, (heap - RESERVE) / 2);
+        long share = Math.max(SMALLEST, Math.min(heap / SHARES, besideReserve));
         int memtables = asked.readOnly() ? LsmIndex.READ_ONLY_MEMTABLES_MAX : 2;
         long memtable = Math.min(asked.memtableSizeLimit(), share / memtables);
         // Writers wait when this many are full, so the active one is empty then. With only one they would wait for each
@@ -40,10 +47,10 @@ public final class HeapSizing {
         long sstable = Math.min(asked.sstableSize(), Math.max(SMALLEST, heap / SSTABLE_SHARES));
         Options defaults = Options.defaults();
         if (memtable < asked.memtableSizeLimit() && asked.memtableSizeLimit() != defaults.memtableSizeLimit()) {
-            notes.add(note("memtable_size_limit", asked.memtableSizeLimit(), memtable, memtables * SHARES, heap));
+            notes.add(note("memtable_size_limit", asked.memtableSizeLimit(), memtable, memtables, heap));
         }
         if (pages < asked.pageCacheSize() && asked.pageCacheSize() != defaults.pageCacheSize()) {
-            notes.add(note("page_cache_size", asked.pageCacheSize(), pages, SHARES, heap));
+            notes.add(note("page_cache_size", asked.pageCacheSize(), pages, 1, heap));
         }
         return asked.withMemtableSizeLimit(memtable)
                 .withMemtablesMax((int) frozen)
@@ -51,7 +58,9 @@ public final class HeapSizing {
                 .withSstableSize(sstable);
     }
 
-    private static String note(String setting, long asked, long taken, int part, long heap) {
+    /** @param times how often the setting must fit into a share */
+    private static String note(String setting, long asked, long taken, int times, long heap) {
+        long share = asked * times;
         return String.format(
                 Locale.ROOT,
                 "%s is %s, which does not fit into the heap of %s: %s are used. Set it lower, or give Java a heap of %s (-Xmx).",
@@ -59,7 +68,7 @@ public final class HeapSizing {
                 megabytes(asked),
                 megabytes(heap),
                 megabytes(taken),
-                megabytes(asked * part));
+                megabytes(Math.max(SHARES * share, 2 * share + RESERVE)));
     }
 
     private static String megabytes(long bytes) {

@@ -18,9 +18,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -124,12 +126,13 @@ abstract class ConformanceContract {
     private void face(Driver verifier, List<Scenario> scenarios, int sample) throws Exception {
         Random random = Seed.random();
         List<String> findings = new ArrayList<>();
+        Set<List<Object>> classes = Integer.getInteger("blockdb.lies") == null ? new HashSet<>() : null;
         try (Driver driver = verifier) {
             for (Scenario scenario : scenarios) {
                 if (driver.offers(scenario)
                         && SCENARIOS.matcher(scenario.name()).find()) {
-                    findings.addAll(
-                            new ScenarioRun(world, proxy, driver, scenario).findings(lies(sample, random), random));
+                    findings.addAll(new ScenarioRun(world, proxy, driver, scenario)
+                            .findings(lies(sample, random), classes, random));
                 }
             }
             assertTrue(findings.isEmpty(), () -> findings.size() + " findings:\n" + String.join("\n", findings));

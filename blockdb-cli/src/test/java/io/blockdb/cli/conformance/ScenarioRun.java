@@ -1,9 +1,9 @@
 package io.blockdb.cli.conformance;
 
 import io.blockdb.cli.conformance.Driver.CallOutcome;
+import io.blockdb.cli.conformance.Driver.Question;
 import io.blockdb.cli.conformance.Driver.Task;
 import io.blockdb.cli.conformance.Scenario.Asker;
-import io.blockdb.testing.lies.AnswerCache;
 import io.blockdb.testing.lies.Lie;
 import io.blockdb.testing.lies.LieGenerator;
 import io.blockdb.testing.lies.LieGenerator.Means;
@@ -13,15 +13,23 @@ import io.blockdb.testing.lies.Responder;
 import io.blockdb.testing.lies.RoundTrip;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /** One verifier in one scenario: first with an honest server, and then with lies that are made from its answers. */
 final class ScenarioRun {
     private static final Pattern LIES = Pattern.compile(System.getProperty("blockdb.lies.named", ""));
+
+    /** These are few, and what they achieve depends on the scenario. So each of them is a class of its own. */
+    private static final Set<Lie.Kind> ALWAYS =
+            Set.of(Lie.Kind.IMPOSTOR, Lie.Kind.MIXED, Lie.Kind.OMISSION, Lie.Kind.HISTORY);
+
+    private static final Set<Lie.Kind> EDITS = Set.of(Lie.Kind.FIELD, Lie.Kind.ROW, Lie.Kind.QUESTION);
 
     /** After this many findings, a scenario ends. */
     private static final int FINDINGS_MAX = 5;
@@ -33,9 +41,9 @@ final class ScenarioRun {
     private final LyingProxy proxy;
     private final Driver driver;
     private final Scenario scenario;
-    private final Responder server;
     private final List<String> findings = new ArrayList<>();
     private final Map<Task, OutcomeCache<CallOutcome>> heard = new HashMap<>();
+    private Responder server;
     private int calls;
     private CallOutcome honest;
     private CallOutcome last;
@@ -45,15 +53,15 @@ final class ScenarioRun {
         this.proxy = proxy;
         this.driver = driver;
         this.scenario = scenario;
-        this.server = cached(world.serverOf(scenario.asker()));
+        this.server = world.serverOf(scenario.asker());
     }
 
-    private Responder cached(Responder real) {
-        return scenario.question().isWrite() ? real : new AnswerCache(real);
-    }
-
-    /** Tells at most {@code count} lies, and returns a line for each wrong outcome. */
-    List<String> findings(int count, Random random) throws Exception {
+    /**
+     * Tells at most {@code count} lies, and returns a line for each wrong outcome.
+     *
+     * @param classes those that the verifier has heard, and need not hear again; null if it shall
+     */
+    List<String> findings(int count, Set<List<Object>> classes, Random random) throws Exception {
         long began = System.nanoTime();
         Task first = task();
         List<RoundTrip> recorded = tellTheTruth(first, "no lie");
@@ -62,7 +70,12 @@ final class ScenarioRun {
             return findings;
         }
         Means means = world.means(first);
-        means.histories().replaceAll((name, other) -> cached(other));
+        if (!scenario.question().isWrite()) {
+            server = world.cached(server);
+            for (Map.Entry<String, Responder> history : means.histories().entrySet()) {
+                history.setValue(world.cached(history.getValue()));
+            }
+        }
         List<Lie> all = LieGenerator.of(recorded, server, means).stream()
                 .filter(lie -> LIES.matcher(lie.name()).find())
                 .toList();
@@ -70,6 +83,9 @@ final class ScenarioRun {
         for (Lie lie : Lie.sample(all, count, random)) {
             if (findings.size() >= FINDINGS_MAX) {
                 break;
+            }
+            if (classes != null && !classes.add(classOf(lie))) {
+                continue;
             }
             told++;
             Task task = task();
@@ -95,6 +111,23 @@ final class ScenarioRun {
                 scenario.name(), told, all.size(), calls, (System.nanoTime() - began) / 1_000_000, findings.size());
         findings.forEach(System.out::println);
         return findings;
+    }
+
+    /**
+     * Lies of one shape are of one class if they meet the same call. An edit of an answer about a key must also meet the same
+     * key. A scenario whose true outcome is a failure shares no class with another one.
+     */
+    private List<Object> classOf(Lie lie) {
+        Question question = scenario.question();
+        if (ALWAYS.contains(lie.kind())) {
+            return List.of(lie.name(), scenario);
+        }
+        if (honest.end() != Driver.End.ANSWER) {
+            return List.of(lie.shape(), scenario);
+        }
+        boolean aboutTheKey = EDITS.contains(lie.kind()) && !lie.name().matches(".*/ledger/(checkpoint|consistency).*");
+        String key = aboutTheKey ? question.key() : "";
+        return Arrays.asList(lie.shape(), question.call(), question.proved(), question.via(), question.view(), key);
     }
 
     private Task task() throws IOException {

@@ -46,6 +46,10 @@ final class Site implements Responder, AutoCloseable {
         }
     }
 
+    Map<String, String> asAdmin() {
+        return asAdmin;
+    }
+
     int port() {
         return server.port();
     }

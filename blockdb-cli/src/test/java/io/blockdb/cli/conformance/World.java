@@ -19,6 +19,7 @@ import io.blockdb.proof.ProofException;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Together;
+import io.blockdb.testing.lies.AnswerCache;
 import io.blockdb.testing.lies.LieGenerator.Means;
 import io.blockdb.testing.lies.Responder;
 import io.blockdb.testing.lies.RoundTrip.Reply;
@@ -85,6 +86,7 @@ final class World implements AutoCloseable {
     private final List<String> otherMoments = new ArrayList<>();
     private final List<String> keys = new ArrayList<>();
     private final Set<String> trueNotes = new HashSet<>();
+    private final Map<Responder, AnswerCache> caches = new HashMap<>();
     private final Path root;
     private String tokenForOneTable;
     private Site truth;
@@ -352,6 +354,13 @@ final class World implements AutoCloseable {
                 };
             default -> asked;
         };
+    }
+
+    /** The same server for reads, with the answers that it has given in earlier scenarios since its last write. */
+    Responder cached(Responder server) throws IOException {
+        AnswerCache cache = caches.computeIfAbsent(server, unused -> new AnswerCache(server, truth.asAdmin()));
+        cache.hasGrown();
+        return cache;
     }
 
     /** Prepares a call. The keys of a write get another value, so that it shows whether the write happens. */

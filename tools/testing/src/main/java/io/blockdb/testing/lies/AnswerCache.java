@@ -13,12 +13,14 @@ import java.util.Map;
  */
 public final class AnswerCache implements Responder {
     private final Responder server;
+    private final Map<String, String> asAdmin;
     private final Map<List<String>, Reply> answers = new HashMap<>();
     private String checkpoints = "";
 
-    /** Begins without answers. */
-    public AnswerCache(Responder server) {
+    /** @param asAdmin the headers with which it may ask for the checkpoints */
+    public AnswerCache(Responder server, Map<String, String> asAdmin) {
         this.server = server;
+        this.asAdmin = asAdmin;
     }
 
     @Override
@@ -35,14 +37,21 @@ public final class AnswerCache implements Responder {
             return reply;
         }
         reply = server.answer(request);
-        String now =
-                server.answer(request.withTarget("/api/v1/ledger/checkpoints")).body();
-        if (!now.equals(checkpoints)) {
-            answers.clear();
-            checkpoints = now;
-        } else if (reply.status() < 500) {
+        if (reply.status() < 500 && (reply.status() >= 400 || !hasGrown())) {
             answers.put(question, reply);
         }
         return reply;
+    }
+
+    /** Drops the answers if the ledger has grown. Call it after others may have written. */
+    public synchronized boolean hasGrown() throws IOException {
+        String before = checkpoints;
+        checkpoints = server.answer(new Request("GET", "/api/v1/ledger/checkpoints", asAdmin, ""))
+                .body();
+        if (checkpoints.equals(before)) {
+            return false;
+        }
+        answers.clear();
+        return true;
     }
 }

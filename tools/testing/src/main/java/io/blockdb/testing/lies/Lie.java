@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * One way to answer a call falsely.
@@ -18,6 +19,13 @@ import java.util.function.Supplier;
  * @param teller gives a new responder for each call, because a lie may count requests
  */
 public record Lie(Kind kind, String name, Supplier<Responder> teller) {
+    /** The keys and values in the route of a name. A star stands for a number, so a height differs from a time. */
+    private static final Pattern ARGUMENT =
+            Pattern.compile("(?<=/receipt/|/get/|/history/)[^?\\s]+|(?<=[?&]\\w{1,20}=)(?!\\*)[^&\\s]+");
+
+    /** Which element of a list, and which repetition of a request. */
+    private static final Pattern POSITION = Pattern.compile("(?<=/|from request )\\d+(?=[/ ])");
+
     /** The ways to make a lie. */
     public enum Kind {
         /** A field of an answer is dropped, nulled, changed, or swapped with that of another answer. */
@@ -42,6 +50,14 @@ public record Lie(Kind kind, String name, Supplier<Responder> teller) {
         HISTORY,
         /** The server takes a write, and then answers as it did in an earlier run. */
         PAST
+    }
+
+    /** What lies have in common that make the same change to the same field of the same kind of answer. */
+    public String shape() {
+        String anyArgument = ARGUMENT.matcher(name).replaceAll("");
+        return kind == Kind.QUESTION
+                ? anyArgument
+                : POSITION.matcher(anyArgument).replaceAll("*");
     }
 
     /** Chooses at most this many lies. The kinds take turns, so that a small sample has the rare kinds too. */

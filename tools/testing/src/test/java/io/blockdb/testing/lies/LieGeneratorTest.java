@@ -121,19 +121,44 @@ class LieGeneratorTest {
     void anAnswerIsFetchedOnceUntilTheLedgerGrows() throws IOException {
         AtomicInteger fetched = new AtomicInteger();
         AtomicInteger blocks = new AtomicInteger();
-        Responder cache = new AnswerCache(request -> ok(
-                request.target().endsWith("/checkpoints")
-                        ? blocks.toString()
-                        : request.target().endsWith("/grows")
-                                ? "" + blocks.incrementAndGet()
-                                : "" + fetched.incrementAndGet()));
-        cache.answer(ASKED);
+        AnswerCache cache = new AnswerCache(
+                request -> ok(
+                        request.target().endsWith("/checkpoints")
+                                ? blocks.toString()
+                                : request.target().endsWith("/grows")
+                                        ? "" + blocks.incrementAndGet()
+                                        : "" + fetched.incrementAndGet()),
+                Map.of());
+        cache.hasGrown();
         Reply kept = cache.answer(ASKED);
         assertEquals(kept, cache.answer(ASKED));
         assertNotEquals(kept, cache.answer(new Request("GET", ASKED.target(), Map.of("authorization", "x"), "")));
         assertEquals(kept, cache.answer(ASKED));
         cache.answer(ASKED.withTarget("/api/v1/grows"));
-        assertNotEquals(kept, cache.answer(ASKED));
+        Reply newer = cache.answer(ASKED);
+        assertNotEquals(kept, newer);
+        blocks.incrementAndGet();
+        assertTrue(cache.hasGrown());
+        assertNotEquals(newer, cache.answer(ASKED));
+    }
+
+    @Test
+    void aShapeKeepsTheRouteTheFieldAndTheChange() {
+        String lie = "GET /api/v1/history/a?table=t&at=* (from request 2 on): /rows/0/path row 1 dropped";
+        assertEquals(shape(lie), shape(lie.replace("/a?table=t", "/b?table=u")));
+        assertEquals(shape(lie), shape(lie.replace("/0/", "/7/").replace("request 2", "request 3")));
+        Map.of(
+                        "history", "get",
+                        "at=*", "at=noon",
+                        " (from request 2 on)", "",
+                        "path", "salts",
+                        "row 1", "row 2",
+                        "dropped", "doubled")
+                .forEach((one, other) -> assertNotEquals(shape(lie), shape(lie.replace(one, other))));
+    }
+
+    private static String shape(String name) {
+        return new Lie(Lie.Kind.ROW, name, () -> request -> ok("")).shape();
     }
 
     @Test

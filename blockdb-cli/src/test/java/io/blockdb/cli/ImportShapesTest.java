@@ -127,6 +127,24 @@ final class ImportShapesTest {
     }
 
     @Test
+    void theLocaleTellsCurrenciesWithOneSignApart() throws IOException {
+        for (String formats : List.of(
+                "imported 3,|$0|[$$-409]0|$0",
+                "imported 3,|[$€-407]0|[$€-1809]0|€0",
+                "is in $ of locale 1009|[$$-409]0|$0|[$$-1009]0",
+                "is in kr of locale 414|0 [$kr-41D]|0 [$kr-414]|0 [$kr-414]",
+                "is in ¥ of locale 804|¥0|[$¥-411]0|[$¥-804]0")) {
+            List<String> parts = List.of(formats.split("\\|"));
+            String rows = row(text("id"), text("amount"))
+                    + row(text("a"), number("5", 1))
+                    + row(text("b"), number("7", 2))
+                    + row(text("c"), number("4", 3));
+            Files.write(file, Workbooks.of("", parts.subList(1, 4), rows));
+            imports("--key id --dry-run", parts.get(0));
+        }
+    }
+
+    @Test
     void aWorkbookIsNoDrawnTable() throws IOException {
         Files.write(file, Workbooks.of("", List.of(), row(text("id")) + row(text("--|--")) + row(text("a"))));
         imports("--key id --dry-run", "imported 2,");
@@ -176,6 +194,10 @@ final class ImportShapesTest {
         imports("--key id", "were not calculated, and nothing was written");
         writeBill("<c><f t='array' ref='B2:B3'>X</f><v>0</v></c>", "</workbook>", "<calcPr fullCalcOnLoad='1'/>");
         imports("--key id", "were not calculated, and nothing was written");
+        writeBill("<c><f t='array' ref='B2:B3'>X</f></c>", "</workbook>", "");
+        imports("--key id", "were not calculated, and nothing was written");
+        writeBill("<c><f t='array' ref='B2:B3'>X</f><v>0</v></c>", "</workbook>", "");
+        imports("--key id --dry-run", "imported 2,");
         writeBill(formula, "</workbook>", "<calcPr calcMode='manual' fullCalcOnLoad='0'/>");
         imports("--key id", "imported 2,");
     }

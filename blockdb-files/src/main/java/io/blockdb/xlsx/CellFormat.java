@@ -47,6 +47,7 @@ record CellFormat(
     private static final Pattern ID_PLACES = Pattern.compile("\\(?0[- /()0]*0|0[- #0]*#|#+000+");
     private static final Pattern LITERAL_ZERO = Pattern.compile("(\\\\0|\"0+\")[#0]+");
     private static final Pattern CURRENCY = Pattern.compile("\\[\\$([^-\\]]+)|([A-Z]*\\p{Sc})|([A-Z]{3})");
+    private static final Pattern SHARED_SIGN = Pattern.compile("\\[\\$([$¥]|kr\\.?)-([^]]+)]");
     private static final Pattern LITERAL = Pattern.compile("\"[^\"]*\"|[\\\\_*].|\\[[^]]*]|\\P{ASCII}| ");
     private static final Pattern WORD = Pattern.compile("\\p{L}[\\p{L}\\p{M}]*+\\.?+(?![^:]*:)");
     private static final Set<String> CURRENCY_CODES = Currency.getAvailableCurrencies().stream()
@@ -125,6 +126,10 @@ record CellFormat(
 
     /** {@code [$-407]} names only a language, and {@code _$} is a blank of that width. */
     private static String currencyOf(String code) {
+        Matcher shared = SHARED_SIGN.matcher(code);
+        if (shared.find()) {
+            return shared.group(1) + " of locale " + shared.group(2); // Only that tells US from Canadian dollars.
+        }
         Matcher found = CURRENCY.matcher(code.replaceAll("\\[\\$-[^]]*]|[_*].|\\\\", ""));
         while (found.find()) {
             if (found.group(3) == null || CURRENCY_CODES.contains(found.group())) {

@@ -96,8 +96,12 @@ public final class Sheet {
         kinds.write(Arrays.binarySearch(KINDS, cell.kind));
         ends[row] = kinds.size();
         if (!cell.currency.isEmpty()) {
-            CurrencyUse before = lastCurrency.put(column, new CurrencyUse(row, cell.currency));
-            if (before != null && !before.currency.equals(cell.currency)) {
+            // A sign without a locale fits that sign with any locale.
+            CurrencyUse before = lastCurrency.get(column);
+            String currency =
+                    before != null && before.currency.startsWith(cell.currency + " ") ? before.currency : cell.currency;
+            lastCurrency.put(column, new CurrencyUse(row, currency));
+            if (before != null && !(currency + " ").startsWith(before.currency + " ")) {
                 otherCurrency.put(column, before);
             }
         }

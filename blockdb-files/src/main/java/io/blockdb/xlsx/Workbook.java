@@ -385,13 +385,11 @@ public final class Workbook implements Closeable {
         CellFormat format = style == 0 && styles.isEmpty() ? CellFormat.GENERAL : element(styles, style);
         String value = null;
         String formula = null;
+        boolean fillsOthers = false;
         for (int cell = xml.depth(); xml.nextIn(cell); ) {
             if (xml.is("f")) {
-                if (uncalculated
-                        && xml.attribute("t").matches("array|dataTable")
-                        && xml.attribute("ref").contains(":")) {
-                    throw uncalculatedSheet(); // The other cells of its result look like plain values.
-                }
+                fillsOthers = xml.attribute("t").matches("array|dataTable")
+                        && xml.attribute("ref").contains(":");
                 hasFormulas = true;
                 formula = xml.text();
             } else if (xml.is("v") || xml.is("is")) {
@@ -399,6 +397,9 @@ public final class Workbook implements Closeable {
             }
         }
         if (value == null || (value.isEmpty() && !type.equals("str")) || (formula != null && uncalculated)) {
+            if (fillsOthers) {
+                throw uncalculatedSheet(); // The other cells of its result look like plain or empty ones.
+            }
             return formula == null
                     ? new Sheet.Cell(CellKind.EMPTY, "")
                     : new Sheet.Cell(CellKind.UNCALCULATED, "=" + formula);

@@ -105,12 +105,6 @@ export async function* diffPages(http, options, read, more) {
       if (cursor !== undefined && cursor === page.all.cursor) {
         throw new TypeError("the listing makes no progress: the server returned the same cursor again");
       }
-      if (options.onGaps && where?.trim() && !page.has("gaps")) {
-        throw new TypeError("the server does not say which values it could not compare: upgrade the server");
-      }
-      if (where?.trim() && (!page.has("gaps") || page.list("gaps").length > 0)) {
-        options.verdict?.unproved.add("gaps");
-      }
       reportGaps(page, options);
       return { items: read(page), cursor: page.textIfAny("cursor") };
     });

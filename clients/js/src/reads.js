@@ -418,9 +418,15 @@ export class Reads {
 
 /**
  * @param {Fields} page
- * @param {Pick<FindOptions, "onGaps">} options
+ * @param {Pick<FindOptions, "onGaps" | "where" | "verdict">} options
  */
-export function reportGaps(page, { onGaps }) {
+export function reportGaps(page, { onGaps, where, verdict }) {
+  if (onGaps && where?.trim() && !page.has("gaps")) {
+    throw new TypeError("the server does not say which values it could not compare: upgrade the server");
+  }
+  if (page.has("gaps") ? page.list("gaps").length > 0 : where?.trim()) {
+    verdict?.unproved.add("gaps");
+  }
   if (onGaps && page.has("gaps")) {
     const countOf = (/** @type {unknown} */ number) => Number(number) || 0;
     onGaps(

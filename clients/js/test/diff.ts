@@ -96,6 +96,9 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     const onGaps = (found: unknown[]) => gaps.push(...found);
     await all(plain.find({ ...asked, onGaps }));
     await all(plain.diff({ ...asked, onGaps }));
+    const found = new Verdict();
+    await all(checking[0].find({ ...asked, verdict: found }));
+    assert.ok(found.unproved.has("gaps"));
     await plain.diffTotals({ ...asked, onGaps });
     for (const db of checking) {
       const verdict = new Verdict();

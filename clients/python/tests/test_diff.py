@@ -90,4 +90,6 @@ def test_all_readers_of_a_filter_report_the_same_gaps(db: blockdb.Client, name: 
         assert len(list(db.diff(verify=verify, verdict=verdict if verify else None, **question))) == 1
     db.diff_totals(verify=False, **question)
     assert gaps == [blockdb.Gap("n", missing=1, unreadable=1)] * 5
-    assert "gaps" in verdict.unproved
+    found = blockdb.Verdict()
+    list(db.find(verdict=found, **question))
+    assert "gaps" in verdict.unproved & found.unproved

@@ -66,7 +66,7 @@ class VerifiedRead:
 
     def __init__(self, prover: Prover, table: str, asked: Asked, on_gaps: OnGaps | None = None) -> None:
         self._prover = prover
-        self._plain = PlainReads(prover.trust.transport, on_gaps)
+        self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict)
         self._table = table
         self._asked = asked
 

@@ -2,6 +2,7 @@ package io.blockdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
@@ -149,6 +150,24 @@ class DiffCommandTest {
         }
         assertTrue(run("diff -t books --proved --author eve").err().contains("with the author id 'eve'"));
         assertTrue(run("diff -t boks --verified").err().contains("did you mean 'books'"));
+    }
+
+    @Test
+    void aListOfErasuresIsNotProvedComplete() {
+        for (String kinds : List.of("erased", "changed,erased", "changed")) {
+            CliHarness.Result list = run("diff -t books --proved -o json --kind " + kinds);
+            assertEquals(kinds.equals("changed"), list.err().contains("✓"), list.err());
+            assertEquals(!kinds.equals("changed"), list.out().contains("\"unproved\":[\"erasures\"]"), list.out());
+        }
+    }
+
+    @Test
+    void theJsonOfACountOrASumSaysThatItMayLackRecords() {
+        run("put whole {\"n\":1,\"to\":\"Bo\"}");
+        for (String totals : List.of("--where n>0 --count", "--sum n", "--group-by to")) {
+            assertTrue(run("find books -o json " + totals).out().contains("\"unproved\":[\"gaps\"]"), totals);
+            assertFalse(run("find -o json " + totals).out().contains("unproved"), totals);
+        }
     }
 
     @Test

@@ -178,11 +178,19 @@ public final class FindCommand extends BaseCommand {
         Moment moment = AtOption.of(db, sinceExpired.with(at));
         SearchResultPage counted = moment.find(query, EntryDetail.KEY, session().cancellation()::check);
         noteIfNone(db, query, counted.count());
+        noteGaps(counted);
         ScanCommand.printCount(out(), session(), format, query.table(), counted.count());
         GapWarnings gaps = new GapWarnings(query);
         gaps.add(counted);
         noteHow(moment, gaps, counted.index(), counted.examined());
         return ExitCode.DONE;
+    }
+
+    /** Marks the JSON of a count or a sum that may lack records. */
+    private void noteGaps(SearchResultPage page) {
+        if (!page.gaps().isEmpty()) {
+            out().unproved(List.of("gaps"));
+        }
     }
 
     private List<Column> columns(Query query) {
@@ -197,7 +205,7 @@ public final class FindCommand extends BaseCommand {
                 .size();
         for (String field : query.columns()) {
             // In quotes it is the same field, and differs from the columns that every answer has.
-            String name = List.of("key", "encoding", "count").contains(field) ? '"' + field + '"' : field;
+            String name = List.of("key", "encoding", "count", "unproved").contains(field) ? '"' + field + '"' : field;
             columns.add(columns.size() < named ? Column.text(name, name) : Column.number(name, name));
         }
         if (query.isGrouped()) {
@@ -246,6 +254,9 @@ public final class FindCommand extends BaseCommand {
                         session().cancellation()::check);
                 examined += found.examined();
                 gaps.add(found);
+                if (query.isGrouped()) {
+                    noteGaps(found);
+                }
                 int size =
                         query.isGrouped() ? found.groups().size() : found.hits().size();
                 more = size > most - written;

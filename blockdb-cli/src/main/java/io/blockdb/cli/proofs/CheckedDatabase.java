@@ -222,11 +222,16 @@ final class CheckedDatabase {
         }
     }
 
-    /** Tells the command's JSON what could not be checked, in the words of the Python and JavaScript clients. */
-    static Verdict noted(CliSession session, Verdict verdict) {
+    /**
+     * Tells the command's JSON what could not be checked, in the words of the Python and JavaScript clients.
+     *
+     * @param alsoAsked what this question needs, although others do not
+     */
+    static Verdict noted(CliSession session, Verdict verdict, Caveat... alsoAsked) {
         session.out()
                 .unproved(verdict.unproved().stream()
-                        .filter(UNCHECKED::contains)
+                        .filter(caveat ->
+                                UNCHECKED.contains(caveat) || List.of(alsoAsked).contains(caveat))
                         .map(caveat -> caveat.name().toLowerCase(Locale.ROOT).replace('_', '-'))
                         .toList());
         return verdict;
@@ -235,12 +240,12 @@ final class CheckedDatabase {
     /**
      * Says on standard error what is proved, by whom, and what is not.
      *
-     * @param inPart replaces the tick and the sentence if something could not be checked
+     * @param inPart replaces the tick and the sentence if {@link #noted} has found something unchecked
      */
     static void print(CliSession session, String sentence, String inPart, Verdict verdict) throws IOException {
         ErrorOutput messages = session.messages();
         session.out().flush();
-        boolean whole = verdict.unproved().stream().noneMatch(UNCHECKED::contains);
+        boolean whole = session.out().unproved().isEmpty();
         messages.line(whole ? messages.style().good("✓") + " " + sentence : inPart);
         verdict.keys().forEach(key -> messages.line("  Signed by: " + key));
         verdict.unproved().forEach(caveat -> messages.line("  " + caveat.sentence()));

@@ -80,7 +80,11 @@ public final class CheckedDiff {
                     change -> records.accept(change, sequence -> read.value(change.key(), sequence));
             Verdict verdict = proved ? read.proved(changes) : read.verified(changes);
             checked.remember();
-            return new Result(CheckedDatabase.noted(session, verdict), read.gaps());
+            return new Result(
+                    query.kinds().contains(RecordChange.Kind.ERASED)
+                            ? CheckedDatabase.noted(session, verdict, Verdict.Caveat.ERASURES)
+                            : CheckedDatabase.noted(session, verdict),
+                    read.gaps());
         };
         try {
             return proved ? source.signing(db -> work.with(db, null)) : CheckedDatabase.reading(source, work);
@@ -101,7 +105,7 @@ public final class CheckedDiff {
                 + StateRows.when(List.copyOf(verdict.heights().values()), -1);
         String why = verdict.unproved().contains(Verdict.Caveat.GAPS)
                 ? "--where could not compare all values"
-                : "the time of a block is not proved";
+                : proved ? "no proof shows that all erasures are listed" : "the time of a block is not proved";
         String sentence = (proved ? "These are all such changes" : "Receipts verify these changes") + what;
         CheckedDatabase.print(session, sentence, "The list may lack changes" + what + ": " + why, verdict);
     }

@@ -213,10 +213,10 @@ public final class Transaction implements AutoCloseable {
         checkOpen();
         takesWrites = false;
         try {
-            Optional<Commit> commit = runner.await(operation -> calls.commit(operation)
+            Optional<Commit> commit = runner.await(operation -> calls.commit(operation, ResultConverter::commit)
                     .thenCompose(written -> written.isEmpty()
                             ? CompletableFuture.completedFuture(Optional.<Commit>empty())
-                            : check.apply(ResultConverter.commit(written.get())).thenApply(Optional::of)));
+                            : check.apply(written.get()).thenApply(Optional::of)));
             if (verified != null) {
                 proved = verified.transaction(id()).orElse(null);
             }

@@ -78,6 +78,13 @@ class RetryTest {
     }
 
     @Test
+    void aCommitWhoseAnswersNameNoLedgerIsInDoubt() throws Exception {
+        answering(Reply.json(200, COMMIT.replace(ID, "") + ",\"tx_id\":\"t\",\"state\":\"committed\"}"));
+        assertThrows(OutcomeUnknownException.class, client.begin()::commit);
+        assertTrue(front.count("GET", "/api/v1/tx/t") > 0, "the client asks how it has ended");
+    }
+
+    @Test
     void aDeleteIsRepeatedUnderOneKey() throws Exception {
         answering(CUT, Reply.problem(504, "Timeout", ",\"retry_safe\":true"), committed());
         assertEquals(7, client.delete(Key.of("t", "k")).sequence());

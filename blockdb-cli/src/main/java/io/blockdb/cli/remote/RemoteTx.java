@@ -91,7 +91,7 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
     /** The server checks the rights itself. The commit is that of the entry which records the outcome. */
     @Override
     public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers) {
-        return RemoteStore.refusing(calls.commit(store.newOperation()))
+        return RemoteStore.refusing(calls.commit(store.newOperation(), written -> written))
                 .<@Nullable WriteResult>thenApplyAsync(
                         written -> written.map(store::wrote).orElse(null), answers);
     }

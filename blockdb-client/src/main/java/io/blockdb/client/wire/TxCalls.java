@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,15 +102,16 @@ public record TxCalls(String id) {
     /**
      * Commits. A repeated commit gets the first answer. If none arrives, the state of the transaction decides.
      *
+     * @param convert reads the result as a part of the answer, so that a malformed one leaves the commit in doubt
      * @return the entry that records the outcome; empty if nothing was written
      */
-    public CompletableFuture<Optional<WriteResult>> commit(CancellableOperation operation) {
-        ApiCall<Optional<WriteResult>> commit =
-                request("commit", ApiRequest.Idempotency.SAFE_WRITE, json -> {}).reading(TxCalls::committed);
+    public <T> CompletableFuture<Optional<T>> commit(CancellableOperation operation, Function<WriteResult, T> convert) {
+        ApiCall<Optional<T>> commit = request("commit", ApiRequest.Idempotency.SAFE_WRITE, json -> {})
+                .reading(done -> committed(done).map(convert));
         return operation
                 .send(commit)
                 .exceptionallyCompose(failure -> Task.cause(failure) instanceof CallException lost && lost.isInDoubt()
-                        ? settle(operation, lost)
+                        ? settle(operation, lost, convert)
                         : CompletableFuture.failedFuture(failure));
     }
 
@@ -125,11 +127,15 @@ public record TxCalls(String id) {
     }
 
     /** An open transaction stays in doubt, because the commit may still be on its way. */
-    private CompletableFuture<Optional<WriteResult>> settle(CancellableOperation operation, CallException lost) {
-        record State(String name, String reason, Optional<WriteResult> written) {}
-        ApiCall<State> state = ApiRequest.get(PATH)
+    private <T> CompletableFuture<Optional<T>> settle(
+            CancellableOperation operation, CallException lost, Function<WriteResult, T> convert) {
+        record State<W>(String name, String reason, Optional<W> written) {}
+        ApiCall<State<T>> state = ApiRequest.get(PATH)
                 .segment(id)
-                .reading(found -> new State(found.text("state"), found.text("reason", ""), recorded(found)));
+                .reading(found -> new State<>(
+                        found.text("state"),
+                        found.text("reason", ""),
+                        recorded(found).map(convert)));
         return operation.send(state).handle((found, unanswered) -> switch (unanswered == null ? found.name() : "open") {
             case "committed" -> found.written();
             case "aborted" ->

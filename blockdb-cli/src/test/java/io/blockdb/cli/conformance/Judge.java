@@ -152,9 +152,11 @@ final class Judge {
         }
         // The facts of a change depend on its period, and on all of its revisions.
         boolean factsMayDiffer = question.isADiff() && !(exact && outcome.end() == End.ANSWER);
+        // ProvedReads.get has always returned a withheld revision, whose state says so.
+        boolean marksWithheld = question.isList() || "age".equals(question.via());
         for (Row row : outcome.rows()) {
             require(
-                    !row.value().equals("withheld") || question.isList() || outcome.end() != End.ANSWER,
+                    !row.value().equals("withheld") || marksWithheld || outcome.end() != End.ANSWER,
                     "it answers without the value");
             require(
                     row.value().equals("withheld")

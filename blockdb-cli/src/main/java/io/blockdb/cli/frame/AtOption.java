@@ -77,8 +77,8 @@ public record AtOption(
             return db.now();
         }
         if (at.cut != null && !db.spansShards()) {
-            throw new UsageException(
-                    "--at: '" + at.cut + "' is a cut of several shards, but this is one ledger; give a height");
+            throw new UsageException("--at: '" + at.cut
+                    + "' is a cut of several shards, but this is one ledger; give a height or a date like 2026-06-30");
         }
         if (at.isTime || at.cut != null) {
             try {

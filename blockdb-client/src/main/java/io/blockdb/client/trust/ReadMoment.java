@@ -69,7 +69,8 @@ final class ReadMoment {
         } else if (given > 0 && given != shards) {
             throw new IllegalArgumentException(
                     shards == 1
-                            ? "'" + asked + "' is a cut of several shards, but this is one ledger; give a height"
+                            ? "'" + asked
+                                    + "' is a cut of several shards, but this is one ledger; give a height or a date like 2026-06-30"
                             : "each shard has its own blocks: give " + shards + " heights with dots between them, not '"
                                     + asked + "'");
         } else if (!asked.equals(AsOf.NOW) || (cutOfPresent && used.size() > 1)) {

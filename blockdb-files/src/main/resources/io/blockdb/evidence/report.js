@@ -75,7 +75,7 @@ function outcomeOf({ complete, values, oneKey, key, parts }, check) {
     </section>`;
   }
   const any = parts.some(({ revisions }) => revisions.length > 0);
-  const withheld = values ? parts.flatMap(({ revisions }) => revisions.filter(isWithheld)).length : 0;
+  const withheld = parts.flatMap(({ revisions }) => revisions.filter(isWithheld)).length;
   const but = withheld > 0 ? `, but withholds ${counted(withheld, "value")}` : "";
   const what = oneKey
     ? "entry of this record"
@@ -97,7 +97,7 @@ function outcomeOf({ complete, values, oneKey, key, parts }, check) {
               `This file has no such proof. The server’s signature over this file, its seal, shows that nobody has removed anything since, but the server could have left out some ${what}.`,
             )
       }
-      ${but ? point(false, "Values are withheld.", "The file proves no erasure of them, and its sums lack them. Ask for a new file.") : nothing}
+      ${but && values ? point(false, "Values are withheld.", "The file proves no erasure of them, and its sums lack them. Ask for a new file.") : nothing}
       ${values ? nothing : point(false, "No values.", "The maker of this file may audit the table, but not read it.")}
       ${check === "this release" ? point(true, "The page is genuine.", "The rest of the file is what this release writes.") : nothing}
       ${

@@ -103,7 +103,7 @@ public final class CheckEvidenceCommand extends BaseCommand {
             return ExitCode.NO;
         }
         EvidenceRows rows = new EvidenceRows(evidence);
-        out().unproved(evidence.complete() ? List.of() : List.of("complete"));
+        out().unproved(rows.unproved());
         if (!evidence.revisions().isEmpty() || format != OutputFormat.TABLE) {
             try (Rows table = Rows.of(format, session(), EvidenceRows.COLUMNS)) {
                 rows.addTo(table);
@@ -127,13 +127,14 @@ public final class CheckEvidenceCommand extends BaseCommand {
             lines.add("Not proved: the names of the authors. Their ids are verified, and --output csv has them.");
         }
         lines.add("Not proved: what was written after the file was made.");
-        String verdict = " The evidence is valid" + rows.exception() + ": " + rows.contents() + "\n  "
+        boolean whole = rows.unproved().isEmpty();
+        String verdict = "The evidence is valid" + rows.exception() + ": " + rows.contents() + "\n  "
                 + String.join("\n  ", lines);
         if (format == OutputFormat.TABLE) {
-            out().line(session().style().good("✓") + verdict);
+            out().line((whole ? session().style().good("✓") + " " : "") + verdict);
             out().flush();
         } else {
-            messages().line(messages().style().good("✓") + verdict);
+            messages().line((whole ? messages().style().good("✓") + " " : "") + verdict);
         }
         if (!ours) {
             messages()

@@ -72,13 +72,20 @@ record EvidenceRows(Evidence evidence) {
                 entry.value());
     }
 
-    /** How many values are missing without an erasure, although the file is one with values. */
+    /** How many values are missing without an erasure. */
     private long withheld() {
-        return evidence.parts().get(0).beginning().values()
-                ? evidence.revisions().stream()
-                        .filter(Evidence.Revision::isWithheld)
-                        .count()
-                : 0;
+        return evidence.revisions().stream()
+                .filter(Evidence.Revision::isWithheld)
+                .count();
+    }
+
+    /** What the file leaves open, in the words of the JSON. */
+    List<String> unproved() {
+        List<String> words = new ArrayList<>(evidence.complete() ? List.of() : List.of("complete"));
+        if (withheld() > 0) {
+            words.add("withheld");
+        }
+        return words;
     }
 
     /** What must follow the word "valid"; empty if nothing. */
@@ -112,7 +119,7 @@ record EvidenceRows(Evidence evidence) {
                         ? "Complete:  proved. No record and no entry is missing"
                         : "Complete:  NOT proved, because the file has no such proof. Only the seal says so");
         if (!evidence.parts().get(0).beginning().values()) {
-            lines.add("Values:    withheld, because the maker of the file may only audit");
+            lines.add("Values:    withheld. The seal says that the maker of the file may only audit");
         } else if (withheld() > 0) {
             lines.add("Values:    " + CountFormat.format(withheld()) + " withheld. The file proves no erasure of them");
         }

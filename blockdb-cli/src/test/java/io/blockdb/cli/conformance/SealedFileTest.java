@@ -142,7 +142,9 @@ final class SealedFileTest {
         boolean whole = rows.stream().filter(row -> !row.endsWith(" erasure")).count() == 3;
         boolean mayLack = verdict.contains("may lack");
         return (whole || mayLack)
-                && mayLack == checked.out().contains("\"unproved\":[\"complete\"]")
+                && mayLack == checked.out().contains("\"unproved\":[\"complete\"")
+                && withholds == checked.out().contains("\"withheld\"]")
+                && verdict.contains("✓") == !(mayLack || withholds)
                 && rows.stream().allMatch(row -> truth.contains(row) || row.endsWith(" withheld"))
                 && rows.contains("c erased") == rows.contains("c erasure")
                 && withholds == verdict.contains("withholds");

@@ -149,7 +149,29 @@ class DiffCommandTest {
             assertTrue(run(2, diff + "Root").err().contains("check the spelling"));
         }
         assertTrue(run("diff -t books --proved --author eve").err().contains("with the author id 'eve'"));
-        assertTrue(run("diff -t boks --verified").err().contains("did you mean 'books'"));
+        for (String mode : List.of("", " --count", " --verified", " --proved")) {
+            CliHarness.Result misspelt = run(3, "diff -t boks" + mode);
+            assertEquals("", misspelt.out());
+            assertTrue(misspelt.err().contains("'boks'") && !misspelt.err().contains("✓"), misspelt.err());
+        }
+    }
+
+    @Test
+    void whatASumOrAFilterLeavesOutIsInTheVerdictAndTheJson() {
+        for (String mode : List.of("", " --verified", " --proved")) {
+            String diff = "diff -t books -o json" + mode;
+            assertLeavesOpen("sums", run(1, diff + " --prefix hot --sum m"));
+            assertLeavesOpen("sums", run(diff + " --sum n"));
+            assertLeavesOpen("gaps", run(1, diff + " --where m>1"));
+            CliHarness.Result whole = run(diff + " --prefix hot --sum n");
+            assertFalse(whole.out().contains("unproved"), whole.out());
+            assertEquals(!mode.isEmpty(), whole.err().contains("✓"), whole.err());
+        }
+    }
+
+    private static void assertLeavesOpen(String word, CliHarness.Result result) {
+        assertTrue(result.out().contains("\"unproved\":[\"" + word + "\"]"), result.out());
+        assertFalse(result.err().contains("✓"), result.err());
     }
 
     @Test
@@ -241,7 +263,7 @@ class DiffCommandTest {
             assertTrue(run(diff + "n:number>1000").out().endsWith("there may be more\n"));
             for (String more : List.of("jsonl", "json", "json --count", "json --kind deleted,changed")) {
                 String json = run(diff + "n:number>1000 -o " + more).out();
-                assertEquals(!mode.isEmpty(), json.contains("\"unproved\":[\"gaps\"]}"), json);
+                assertTrue(json.contains("\"unproved\":[\"gaps\"]}"), json);
             }
             // The record without the field was changed, not added.
             CliHarness.Result whole = run(diff + "n:number>1000 --kind added --count");

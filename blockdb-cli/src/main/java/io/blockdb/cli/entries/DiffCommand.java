@@ -45,7 +45,8 @@ import picocli.CommandLine.Option;
             "",
             "A moment is the height of a block, a time, or the end of a date in UTC. So --from 2026-03-31 shows",
             "what has happened after March. A record that was changed and changed back is listed too.",
-            "Exit code 1: --where met a value of another type, or a field that no value has.",
+            "Exit code 1: --where met a value of another type, or a field that no value has. Or --sum found",
+            "only unreadable values and zeros. Exit code 3: the table does not exist.",
             "",
             "Examples:",
             "  blockdb-cli diff --table payments --from 2026-03-31",
@@ -168,10 +169,8 @@ public final class DiffCommand extends BaseCommand {
             DiffTotals exact = pages(end, start, query.totals(""), (change, names) -> {});
             totals = totals.withGaps(exact.compared(), exact.gaps());
         }
-        if (!printer.end(totals)) {
-            UnknownTable.note(db, query.table(), messages());
-        }
-        return exitCode(totals);
+        UnknownTable.refuse(db, query.table());
+        return exitCode(printer.end(totals));
     }
 
     private interface ChangeHandler {
@@ -218,7 +217,13 @@ public final class DiffCommand extends BaseCommand {
 
     /** A field that some records lack is usual. One that cannot be compared, or that none has, makes the answer worthless. */
     private static int exitCode(DiffTotals totals) {
-        return totals.compared() < 0 || totals.gaps().stream().anyMatch(gap -> gap.unknown() || gap.unreadable() > 0)
+        boolean emptySum = totals.sums().stream()
+                .anyMatch(sum -> sum.unreadable() > 0
+                        && sum.before().signum() == 0
+                        && sum.after().signum() == 0);
+        return emptySum
+                        || totals.compared() < 0
+                        || totals.gaps().stream().anyMatch(gap -> gap.unknown() || gap.unreadable() > 0)
                 ? ExitCode.NO
                 : ExitCode.DONE;
     }
@@ -237,8 +242,8 @@ public final class DiffCommand extends BaseCommand {
         if (!query.sum().isEmpty() && verdict.unproved().contains(Verdict.Caveat.WITHHELD_VALUES)) {
             throw new IOException("the server withholds values and proves no erasure of them, so no sum is proved");
         }
-        printer.end(result.gaps());
+        DiffTotals totals = printer.end(result.gaps());
         checked.printSummary(session(), query, verdict);
-        return exitCode(result.gaps());
+        return exitCode(totals);
     }
 }

@@ -241,12 +241,19 @@ final class DiffPrinter {
     }
 
     /**
-     * Completes the output. Returns whether anything has changed.
+     * Completes the output. Returns the totals of all records.
      *
      * @param counted the gaps, and the totals of the records that were not listed
      */
-    boolean end(DiffTotals counted) throws IOException {
+    DiffTotals end(DiffTotals counted) throws IOException {
         DiffTotals totals = counted.plus(listed.build());
+        boolean hasGaps = totals.compared() < 0 || !totals.gaps().isEmpty();
+        if (hasGaps) {
+            session.out().alsoUnproved("gaps");
+        }
+        if (totals.sums().stream().anyMatch(sum -> sum.unreadable() > 0)) {
+            session.out().alsoUnproved("sums");
+        }
         String counts = Stream.of(Kind.values())
                 .filter(kind -> totals.count(kind) > 0)
                 .map(kind -> CountFormat.format(totals.count(kind)) + " " + kind)
@@ -261,9 +268,7 @@ final class DiffPrinter {
                                     ? "No changes in table "
                                             + Text.printable(query.table().toString())
                                     : counts)
-                            + (totals.compared() < 0 || !totals.gaps().isEmpty()
-                                    ? " among the values that --where could compare; there may be more"
-                                    : ""));
+                            + (hasGaps ? " among the values that --where could compare; there may be more" : ""));
             for (DiffTotals.Sum sum : totals.sums()) {
                 session.out()
                         .line("sum(" + Text.printable(sum.field()) + "): "
@@ -293,7 +298,7 @@ final class DiffPrinter {
                     gap.unknown() ? "value of a changed record" : null,
                     count -> CountFormat.format(count, "value"));
         }
-        return !counts.isEmpty();
+        return totals;
     }
 
     private void printRow(DiffTotals totals) throws IOException {

@@ -189,7 +189,7 @@ public final class FindCommand extends BaseCommand {
     /** Marks the JSON of a count or a sum that may lack records. */
     private void noteGaps(SearchResultPage page) {
         if (!page.gaps().isEmpty()) {
-            out().unproved(List.of("gaps"));
+            out().alsoUnproved("gaps");
         }
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Standard output: results and nothing else, in UTF-8, buffered until {@link #flush}. Unlike a {@code PrintStream}, it
@@ -29,6 +30,11 @@ public final class Output extends OutputStream {
     /** Names what the running command could not check. Its JSON then says so in the field {@code unproved}. */
     public void unproved(List<String> words) {
         unproved = words;
+    }
+
+    /** Adds a word to those of {@link #unproved(List)}. */
+    public void alsoUnproved(String word) {
+        unproved = Stream.concat(unproved.stream(), Stream.of(word)).distinct().toList();
     }
 
     public List<String> unproved() {

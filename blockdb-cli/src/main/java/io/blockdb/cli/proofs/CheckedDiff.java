@@ -71,8 +71,6 @@ public final class CheckedDiff {
             CheckedDatabase checked = new CheckedDatabase(session, db, keys, cannotSign);
             if (proved) {
                 ProvedRead.prepare(session, db, query.table());
-            } else {
-                UnknownTable.note(db, query.table(), session.messages());
             }
             DiffRead read = new DiffRead(
                     checked.trusted(), from, to, query, session.clock().instant());
@@ -80,6 +78,9 @@ public final class CheckedDiff {
                     change -> records.accept(change, sequence -> read.value(change.key(), sequence));
             Verdict verdict = proved ? read.proved(changes) : read.verified(changes);
             checked.remember();
+            if (!proved) {
+                UnknownTable.refuse(db, query.table());
+            }
             return new Result(
                     query.kinds().contains(RecordChange.Kind.ERASED)
                             ? CheckedDatabase.noted(session, verdict, Verdict.Caveat.ERASURES)
@@ -107,6 +108,9 @@ public final class CheckedDiff {
                 ? "--where could not compare all values"
                 : proved ? "no proof shows that all erasures are listed" : "the time of a block is not proved";
         String sentence = (proved ? "These are all such changes" : "Receipts verify these changes") + what;
-        CheckedDatabase.print(session, sentence, "The list may lack changes" + what + ": " + why, verdict);
+        String inPart = session.out().unproved().equals(List.of("sums"))
+                ? "The sums lack unreadable values" + what
+                : "The list may lack changes" + what + ": " + why;
+        CheckedDatabase.print(session, sentence, inPart, verdict);
     }
 }

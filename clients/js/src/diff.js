@@ -102,9 +102,6 @@ export async function* diffPages(http, options, read, more) {
   };
   const fetchPage = (/** @type {string | undefined} */ cursor) =>
     http.json({ path: "diff", query: { ...query, cursor }, signal }, (page) => {
-      if (cursor !== undefined && cursor === page.all.cursor) {
-        throw new TypeError("the listing makes no progress: the server returned the same cursor again");
-      }
       reportGaps(page, options);
       return { items: read(page), cursor: page.textIfAny("cursor") };
     });

@@ -1,6 +1,6 @@
 import { compare, Fields, toBase64, toBytes, toKey } from "./codec.js";
 import { Entry, readEntry, readFound } from "./entry.js";
-import { absentIf, missingValue, RefusedError, UnprovedError } from "./errors.js";
+import { absentIf, MalformedAnswerError, missingValue, RefusedError, UnprovedError } from "./errors.js";
 import { Matcher, Row } from "./find/matcher.js";
 import { keyRoute } from "./http.js";
 import { expiryTime, parseAt, proveMoment } from "./moment.js";
@@ -90,7 +90,12 @@ export async function* pages(fetchPage) {
   /** @type {Page<T> | undefined} */
   let page;
   do {
-    page = await fetchPage(page?.cursor);
+    /** @type {string | undefined} */
+    const cursor = page?.cursor;
+    page = await fetchPage(cursor);
+    if (cursor !== undefined && cursor === page?.cursor) {
+      throw new MalformedAnswerError("the listing makes no progress: the server returned the same cursor again");
+    }
     yield page?.items ?? [];
   } while (page?.cursor !== undefined);
 }

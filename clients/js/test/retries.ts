@@ -139,6 +139,21 @@ describe("retries", { timeout: 120_000 }, () => {
     }
   });
 
+  test("a listing fails if its cursor comes again", async (t) => {
+    const body = '{"success":true,"entries":[],"revisions":[],"groups":[],"changes":[],"cursor":"c"}';
+    const lists = [
+      (db: BlockDb) => db.scan(),
+      (db: BlockDb) => db.history("k"),
+      (db: BlockDb) => db.find({ where: "n > 1" }),
+      (db: BlockDb) => db.groups({ sum: "n" }),
+      (db: BlockDb) => db.diff(),
+    ];
+    for (const list of lists) {
+      const { db } = await answering(t, [{ status: 200, body }, { status: 200, body }, ABSENT]);
+      await assert.rejects(list(db).next(), { name: "MalformedAnswerError", message: /makes no progress/ });
+    }
+  });
+
   test("an answer of another program does not mean that a key is absent", async (t) => {
     const { db } = await answering(
       t,

@@ -80,7 +80,7 @@ function outcomeOf({ complete, values, oneKey, key, parts }, check) {
   const what = oneKey
     ? "entry of this record"
     : `record or entry ${key.length > 0 ? "with this prefix" : "in this table"}`;
-  return html`<section class="outcome ${check === "sealed" || withheld > 0 || !(any || complete) ? "doubtful" : "valid"}" role="status">
+  return html`<section class="outcome ${check === "sealed" || (values && withheld > 0) || !(any || complete) ? "doubtful" : "valid"}" role="status">
     <h2>${check === "itself" ? "This file has passed its own check" : `${complete && !but ? "Proved" : "Verified"}: The evidence is valid for your key`}${but}</h2>
     <ul>
       ${any ? point(true, "Genuine.", `Each entry below is in the signed ledger, with its ${values && !but ? "value, " : ""}time and author.`) : nothing}

@@ -106,9 +106,13 @@ public final class StateRows {
         };
     }
 
+    /** That a value is missing comes before its expiry, which has a column of its own. */
     private String state(ProvedRevision revision) {
-        if (!revision.existsAt(now)) {
-            return revision.deletion() ? "deleted" : "expired";
+        if (revision.deletion()) {
+            return "deleted";
+        }
+        if (revision.value() != null && !revision.existsAt(now)) {
+            return "expired";
         }
         return revision.value() == null && !erasuresChecked
                 ? "no value"

@@ -180,6 +180,12 @@ class RetryTest {
     }
 
     @Test
+    void aRefusalOfAnOperationThatWasNotSentLeavesTheWriteInDoubt() throws Exception {
+        answering(Reply.problem(409, "DuplicateKey", ",\"operation\":1,\"operations\":[1]"));
+        assertThrows(OutcomeUnknownException.class, () -> client.put(Key.of("k"), "v"));
+    }
+
+    @Test
     void aFullDiskIsNotAskedAgain() throws Exception {
         answering(Reply.problem(507, "DiskFull", ""));
         assertEquals(

@@ -112,7 +112,22 @@ public final class IdempotentWriter {
                     call.request().named(needed ? operation.transport().newIdempotencyKey() : key);
                     return operation.send(call);
                 })
-                .exceptionallyCompose(failure -> decided(operation, Task.cause(failure), writes));
+                .exceptionallyCompose(failure -> decided(operation, fitting(Task.cause(failure), writes), writes));
+    }
+
+    /** A refusal of an operation that was not sent is about another request, so it says nothing about this one. */
+    private static Throwable fitting(Throwable failure, List<Write> writes) {
+        if (failure instanceof CallException refusal && refusal.problem() != null) {
+            for (int number : refusal.problem().operations()) {
+                if (number < 0 || number >= writes.size()) {
+                    String message = "the server refuses operation " + number + ", but only the operations 0 to "
+                            + (writes.size() - 1) + " were sent";
+                    return new CallException(CallException.Kind.MALFORMED, refusal.request(), message, refusal)
+                            .inDoubt(true);
+                }
+            }
+        }
+        return failure;
     }
 
     private CompletableFuture<Boolean> needKey(CancellableOperation operation, List<Write> writes) {
@@ -156,7 +171,7 @@ public final class IdempotentWriter {
             return CompletableFuture.failedFuture(failure);
         }
         List<Integer> numbers = Objects.requireNonNull(refusal.problem()).operations();
-        Write write = writes.get(numbers.isEmpty() ? 0 : Math.floorMod(numbers.get(0), writes.size()));
+        Write write = writes.get(numbers.isEmpty() ? 0 : numbers.get(0));
         ApiRequest get = EntryCalls.get(write.table(), write.key(), null, EntryDetail.VALUE)
                 .request();
         return operation

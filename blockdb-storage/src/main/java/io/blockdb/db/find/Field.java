@@ -12,6 +12,9 @@ import java.util.stream.Collectors;
  * @param as how its value is read
  */
 record Field(List<String> path, Conversion as) {
+    /** Every text, number, true and false at any depth, as a text. Only for the condition {@code contains}. */
+    static final Field ANY = new Field(List.of(), Conversion.NO_CASE);
+
     private static final String PLAIN_SIGNS = "_$@/-";
 
     /** How the value of a field is read. */
@@ -69,6 +72,9 @@ record Field(List<String> path, Conversion as) {
     /** The field as it is written. */
     @Override
     public String toString() {
+        if (path.isEmpty()) {
+            return "*";
+        }
         return path.stream()
                         .map(name -> !name.isEmpty() && name.codePoints().allMatch(Field::isPlain)
                                 ? name

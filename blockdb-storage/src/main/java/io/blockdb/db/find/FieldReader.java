@@ -53,6 +53,13 @@ final class FieldReader {
     private static volatile JsonFactory factory = JSON.copy();
 
     private final Node root = new Node();
+
+    /** Stands for the places that lead to no named field. */
+    private final Node elsewhere = new Node();
+
+    /** The number of {@link Field#ANY}, or -1. */
+    private final int anyField;
+
     private final Sink sink;
     private final IntConsumer work;
     private final boolean plainTimes;
@@ -114,12 +121,15 @@ final class FieldReader {
         this.plainTimes = plainTimes;
         this.work = work;
         this.sink = sink;
+        this.anyField = fields.indexOf(Field.ANY);
         for (int i = 0; i < fields.size(); i++) {
             Node node = root;
             for (String name : fields.get(i).path()) {
                 node = node.inside.computeIfAbsent(name, unused -> new Node());
             }
-            node.here.add(new Target(i, fields.get(i).as()));
+            if (i != anyField) {
+                node.here.add(new Target(i, fields.get(i).as()));
+            }
         }
     }
 
@@ -246,6 +256,9 @@ final class FieldReader {
                 sink.other(target.field(), token == JsonToken.VALUE_NULL || token == JsonToken.START_ARRAY);
             }
         }
+        if (anyField >= 0 && token.isScalarValue() && token != JsonToken.VALUE_NULL) {
+            sink.value(anyField, OrderedEncoding.text(json.getText()));
+        }
         long place = ++places;
         if (token == JsonToken.START_ARRAY) {
             while (json.nextToken() != JsonToken.END_ARRAY) {
@@ -256,13 +269,13 @@ final class FieldReader {
             }
         } else if (token == JsonToken.START_OBJECT) {
             for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
-                Node inside = node.inside.get(name);
+                Node inside = node.inside.getOrDefault(name, elsewhere);
                 if (json.nextToken() == JsonToken.VALUE_STRING
                         && node.prefix != null
                         && name.length() <= Currencies.FIELD_LENGTH_MAX) {
                     readCurrency(json, node, name);
                 }
-                if (inside == null) {
+                if (inside == elsewhere && anyField < 0) {
                     json.skipChildren();
                 } else {
                     inside.seenIn = place;

@@ -137,6 +137,13 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
         if (in.takeUnlessField("not")) {
             return new Not(single(in, depth + 1));
         }
+        if (in.take("*")) {
+            in.countName();
+            boolean negated = in.take("not");
+            in.expect("contains", "'contains' after *");
+            Expression test = new Contains(Field.ANY, FieldRange.text(Field.ANY, in));
+            return negated ? new Not(test) : test;
+        }
         Field field = in.field();
         if (field.as() == Field.Conversion.VALUE && in.take(":nocase")) {
             field = new Field(field.path(), Field.Conversion.NO_CASE);

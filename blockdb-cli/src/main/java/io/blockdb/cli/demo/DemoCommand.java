@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
             "",
             "The server listens on 127.0.0.1 only. Its data is deleted at the end, unless -d names a new",
             "directory for it. With --url no server is started: the tables customers, invoices and payments and",
-            "four principals are added to that server, and stay in its ledger for ever. BLOCKDB_URL and",
+            "five principals are added to that server, and stay in its ledger for ever. BLOCKDB_URL and",
             "BLOCKDB_DATA_DIR are ignored.",
             "",
             "Examples:",
@@ -173,6 +173,7 @@ public final class DemoCommand extends BaseCommand {
             out().line("");
             out().line(
                             "The first quarter closed on 31 March 2026. Who changed a payment later, and who deleted an invoice?");
+            out().line("What was booked into March afterwards? What did ann change in the week of 14 December?");
             if (!password.isEmpty()) {
                 out().line("The bookkeeper " + DemoUsers.BOOKKEEPER + " has the same password, and may write.");
             }

@@ -17,6 +17,8 @@ final class DemoCompany {
     static final Customer ACME = new Customer("acme", "Acme Tools Ltd", "Dublin", "IE", 30);
     static final Customer BOREALIS = new Customer("borealis", "Borealis Outdoor Oy", "Tampere", "FI", 30);
     static final Customer COBALT = new Customer("cobalt", "Cobalt Cycles BV", "Utrecht", "NL", 14);
+    static final Customer JUNIPER = new Customer("juniper", "Juniper Books", "Galway", "IE", 30);
+    static final Customer GALLO = new Customer("gallo", "Gallo & Figli Srl", "Bologna", "IT", 60);
 
     static final List<Customer> CUSTOMERS = List.of(
             ACME,
@@ -25,10 +27,10 @@ final class DemoCompany {
             new Customer("dufour", "Boulangerie Dufour", "Lyon", "FR", 14),
             new Customer("elbwerk", "Elbwerk Möbel GmbH", "Dresden", "DE", 30),
             new Customer("faro", "Faro Azul Viagens", "Porto", "PT", 30),
-            new Customer("gallo", "Gallo & Figli Srl", "Bologna", "IT", 60),
+            GALLO,
             new Customer("hochalm", "Hotel Hochalm", "Innsbruck", "AT", 14),
             new Customer("iris", "Iris Óptica SL", "Valencia", "ES", 30),
-            new Customer("juniper", "Juniper Books", "Galway", "IE", 30),
+            JUNIPER,
             new Customer("kestrel", "Kestrel Freight OÜ", "Tartu", "EE", 45),
             new Customer("lumen", "Lumen Theatre", "Ghent", "BE", 30));
 

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,8 @@ final class DemoDataWriter {
             new Sale(DemoCompany.ACME, 2183, 1901, "Labels", 215_000, day(6, 12), day(6, 30));
     private static final Sale DELETED =
             new Sale(DemoCompany.COBALT, 2184, 0, "Packaging", 735_000, day(3, 24), LocalDate.MAX);
+    private static final Sale BACKDATED =
+            new Sale(DemoCompany.GALLO, 2185, 1902, "Brochures", 490_000, day(3, 27), day(3, 30));
 
     private final DemoUsers users;
     private final @Nullable DemoClock clock;
@@ -78,7 +81,8 @@ final class DemoDataWriter {
 
         List<Sale> sales = new ArrayList<>(DemoCompany.sales());
         sales.addAll(List.of(CHANGED, DOUBLED, DELETED));
-        Map<LocalDate, Incident> incidents = incidents();
+        Map<LocalDate, Incident> incidents = new HashMap<>(incidents());
+        incidents.putAll(incidentsOfEndUsers());
         LocalDate unbooked = DemoCompany.FIRST_DAY;
         for (LocalDate day = unbooked; !day.isAfter(DemoCompany.LAST_DAY); day = day.plusDays(1)) {
             Incident incident = incidents.get(day);
@@ -109,6 +113,30 @@ final class DemoDataWriter {
                 day(6, 30), () -> settleInATransaction(BY_HAND),
                 day(9, 8), this::eraseACustomer,
                 day(11, 16), () -> users.admin().define(List.of(hold)));
+    }
+
+    private Map<LocalDate, Incident> incidentsOfEndUsers() {
+        String invoice = BACKDATED.invoiceKey();
+        Sale lowered = BACKDATED.withPayment(BACKDATED.payment(), 440_000);
+        return Map.of(
+                day(4, 20),
+                        byEndUser(
+                                "ann",
+                                "T-204",
+                                put(payment(BACKDATED), INVOICES, invoice, BACKDATED.invoiceJson("paid"))),
+                day(12, 14), byEndUser("ann", "T-871", edit(DemoCompany.GALLO, "60", "90")),
+                day(12, 15), byEndUser("ben", null, edit(DemoCompany.JUNIPER, "Galway", "Cork")),
+                day(12, 16),
+                        byEndUser(
+                                "ann", "T-874", put(new WriteBatch(), INVOICES, invoice, lowered.invoiceJson("paid"))));
+    }
+
+    private Incident byEndUser(String user, @Nullable String ticket, WriteBatch batch) {
+        return () -> users.app().write(batch.onBehalfOf(user, ticket));
+    }
+
+    private static WriteBatch edit(Customer customer, String before, String after) {
+        return put(new WriteBatch(), CUSTOMERS, customer.id(), customer.json().replace(before, after));
     }
 
     /** The clerk writes the invoices of some days, the bank reports their payments, and the bookkeeper closes what is paid. */

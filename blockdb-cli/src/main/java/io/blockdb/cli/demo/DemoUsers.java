@@ -18,13 +18,15 @@ import java.util.List;
 /**
  * Those who write the company's books.
  *
+ * @param app writes on behalf of end users
  * @param password that of the auditor and the bookkeeper; empty if there are no logins
  */
-record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, String password) {
+record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, Author app, String password) {
     static final String AUDITOR = "auditor";
     static final String BOOKKEEPER = "maria";
     private static final String CLERK = "jonas";
     private static final String BANK = "bank-feed";
+    private static final String APP = "office-app";
 
     private static final long TOKEN_SECONDS = 600;
 
@@ -49,14 +51,14 @@ record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, Str
 
     /** For a server without authentication, which records no authors. */
     static DemoUsers anonymous(Author nobody) {
-        return new DemoUsers(nobody, nobody, nobody, nobody, "");
+        return new DemoUsers(nobody, nobody, nobody, nobody, nobody, "");
     }
 
     /** Adds the principals, unless one of their names is taken. */
     static DemoUsers create(Author admin, Connector connector) throws IOException {
         Accounts accounts = admin.db().accounts();
         for (Principal known : accounts.principals()) {
-            if (known.active() && List.of(AUDITOR, BOOKKEEPER, CLERK, BANK).contains(known.name())) {
+            if (known.active() && List.of(AUDITOR, BOOKKEEPER, CLERK, BANK, APP).contains(known.name())) {
                 throw new UsageException(
                         "the server has a principal " + known.name() + " already: use an empty server for the demo");
             }
@@ -70,10 +72,12 @@ record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, Str
         Principal bookkeeper = accounts.add(BOOKKEEPER, office);
         Principal clerk = accounts.add(CLERK, office);
         Principal bank = accounts.add(BANK, List.of(Grant.of(Role.WRITER, DemoDataWriter.PAYMENTS)));
+        Principal app = accounts.add(APP, office);
         String password = newPassword();
         accounts.setPassword(auditor.id(), password.toCharArray());
         accounts.setPassword(bookkeeper.id(), password.toCharArray());
-        return new DemoUsers(admin, connector.as(bookkeeper), connector.as(clerk), connector.as(bank), password);
+        return new DemoUsers(
+                admin, connector.as(bookkeeper), connector.as(clerk), connector.as(bank), connector.as(app), password);
     }
 
     /** A token that lasts while the books are written. It is stored nowhere. */

@@ -17,6 +17,7 @@ import io.blockdb.cli.entries.EraseCommand;
 import io.blockdb.cli.entries.FindCommand;
 import io.blockdb.cli.entries.GetCommand;
 import io.blockdb.cli.entries.HistoryCommand;
+import io.blockdb.cli.entries.LogCommand;
 import io.blockdb.cli.entries.PutCommand;
 import io.blockdb.cli.entries.ScanCommand;
 import io.blockdb.cli.entries.WatchCommand;
@@ -75,6 +76,7 @@ public final class CommandTree {
             "find",
             "history",
             "diff",
+            "log",
             "table",
             "import",
             "receipt",
@@ -90,8 +92,8 @@ public final class CommandTree {
         GROUPS.put(
                 "Data",
                 List.of(
-                        "put", "get", "delete", "scan", "find", "history", "diff", "watch", "table", "index", "batch",
-                        "import", "export", "mirror"));
+                        "put", "get", "delete", "scan", "find", "history", "diff", "log", "watch", "table", "index",
+                        "batch", "import", "export", "mirror"));
         GROUPS.put("Transactions", List.of("begin", "commit", "rollback", "tx"));
         GROUPS.put(
                 "Ledger and proofs",
@@ -203,6 +205,8 @@ public final class CommandTree {
                 return new HistoryCommand();
             case "diff":
                 return new DiffCommand();
+            case "log":
+                return new LogCommand();
             case "watch":
                 return new WatchCommand();
             case "table":

@@ -56,6 +56,8 @@ class DemoIT {
                     List.of("get/acme/2026-03/P-1042?table=payments&at=2026-04-09", "10480.00"),
                     List.of("history/cobalt/2026-03/INV-2184?table=invoices", "7350.00.*\"delete\".*jonas"),
                     List.of("erasures", "private-0017.*Article 17"),
+                    List.of("activity?author=ann&from=2026-12-13", "T-874.*office-app.*4400.00.*T-871.*terms_days"),
+                    List.of("activity?kind=added&from=2026-03-31&where=date+starts+with+'2026-03'", "INV-2185.*P-1902"),
                     List.of("holds", "tax-audit-2026"),
                     List.of("history/acme/2026-06/P-1901?table=payments", "INV-2183.*maria"),
                     List.of("state/scan?table=payments&prefix=acme/2026-03/", "checkpoint"))) {

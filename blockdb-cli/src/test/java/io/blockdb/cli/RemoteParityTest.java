@@ -327,6 +327,11 @@ class RemoteParityTest {
         same("diff", "-t", "people", "--output", "jsonl").done();
         same("diff", "-t", "peopel", "--count");
         same("diff", "--from", "99999");
+        same("log", "--output", "jsonl").done();
+        same("log", "-t", "peopel");
+        same("log", "--from", "99999");
+        same("log", "--from", "2", "--to", "1");
+        same("log", "--cursor", "x");
         same("diff", "--from", "2", "--to", "1");
         same("scan", "-t", "people");
         same("export", "--table", "people").done();

@@ -31,7 +31,8 @@ public record EvidenceSelection(TableName table, boolean oneKey, byte[] key) {
         return table.equals(other.table) && oneKey == other.oneKey && Arrays.equals(key, other.key);
     }
 
-    KeyRange range() {
+    /** The keys of the records. */
+    public KeyRange range() {
         return oneKey ? KeyRange.between(key, Arrays.copyOf(key, key.length + 1)) : KeyRange.prefix(key);
     }
 

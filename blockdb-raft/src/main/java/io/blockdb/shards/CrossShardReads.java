@@ -2,6 +2,7 @@ package io.blockdb.shards;
 
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
@@ -19,6 +20,7 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.service.ActivityReader;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.ReadPoint;
@@ -299,6 +301,12 @@ public final class CrossShardReads {
 
     DiffPage diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
         return new CrossShardDiff(router, from, to).run(query);
+    }
+
+    List<ActivityReader.Part> activity(Cut from, Cut to, ActivityQuery query, List<Long> remaining) throws IOException {
+        return router.each(
+                router.all(),
+                shard -> router.read(shard, source -> source.activity(from, to, query, remaining.get(shard))));
     }
 
     /** The time of the newest block of a cut. */

@@ -1,6 +1,7 @@
 package io.blockdb.shards;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
@@ -9,6 +10,9 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.diff.LargeValues;
+import io.blockdb.service.ActivityReader;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
@@ -39,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  * @param at what was asked for
  * @param taken when it was asked for
  */
-record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, long taken) implements Moment {
+record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, long taken)
+        implements Moment, ActivityReader.Ledgers {
     static CutMoment of(CrossShardReads reads, Replica first, ReadPoint at) throws IOException {
         Cut cut = at.cut() == null && at.micros() != null ? existing(() -> reads.cutOf(at)) : reads.cutOf(at);
         return new CutMoment(reads, first, cut, at, reads.now());
@@ -217,6 +222,22 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
                 first,
                 named,
                 asked -> LargeValues.load(reads.diff(start, end, asked), asked, values));
+    }
+
+    @Override
+    public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
+        return new ActivityReader(first, new DatedCut(cut, time()), this).read(request, named);
+    }
+
+    @Override
+    public Cut cutOf(ReadPoint past) throws IOException {
+        return of(reads, first, past).cut;
+    }
+
+    @Override
+    public List<ActivityReader.Part> pages(Cut from, Cut to, ActivityQuery query, List<Long> remaining)
+            throws IOException {
+        return existing(() -> reads.activity(from, to, query, remaining));
     }
 
     @Override

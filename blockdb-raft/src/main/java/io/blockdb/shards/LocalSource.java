@@ -1,6 +1,7 @@
 package io.blockdb.shards;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
 import io.blockdb.db.DiffPage;
@@ -16,7 +17,9 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
+import io.blockdb.db.diff.ActivityScan;
 import io.blockdb.db.diff.DiffBound;
+import io.blockdb.service.ActivityReader;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.Deadline;
@@ -27,6 +30,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -409,6 +413,21 @@ record LocalSource(LocalParticipant replica) implements Source {
     private DiffBound bound(DatedCut at, DiffQuery query) throws IOException {
         Moment moment = moment(query.table(), query.range(), at.cut());
         return moment.base.dated(at.time()).bound(moment.late);
+    }
+
+    @Override
+    public ActivityReader.Part activity(Cut from, Cut to, ActivityQuery query, long remaining) throws IOException {
+        ActivityScan.Bound start = boundOfAll(from);
+        return new ActivityReader.Part(start.entries(), snapshot(to).activity(start, boundOfAll(to), query, remaining));
+    }
+
+    private ActivityScan.Bound boundOfAll(Cut cut) throws IOException {
+        Moment all = moment(TableName.DEFAULT, new Footprint().addReadOfAll(), cut);
+        Map<TableName, DiffBound> late = new HashMap<>();
+        for (TableName table : all.lateTables) {
+            late.put(table, all.base.bound(moment(table, KeyRange.all(), cut).late));
+        }
+        return new ActivityScan.Bound(all.base.sequence(), late);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.blockdb.shards;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
@@ -11,6 +12,7 @@ import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Snapshot;
+import io.blockdb.service.ActivityReader;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
 import java.io.IOException;
@@ -170,6 +172,9 @@ interface Source {
 
     /** As {@link #diffWithGaps}, between members of which one does not know that. */
     BasicDiff diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
+
+    /** A page of activity, from so many of the oldest entries between two cuts. */
+    ActivityReader.Part activity(Cut from, Cut to, ActivityQuery query, long remaining) throws IOException;
 
     DueCount countDue(TableName table, long seconds) throws IOException;
 }

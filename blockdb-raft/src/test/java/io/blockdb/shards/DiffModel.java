@@ -109,6 +109,15 @@ final class DiffModel {
         return all;
     }
 
+    /** The events of a period that are entries, sorted as texts. */
+    List<String> activity(Mark from, Mark to) {
+        return log.subList(from.events, to.events).stream()
+                .filter(event -> event.kind != Kind.EXPIRED)
+                .map(event -> event.time + event.author + event.kind + event.value.key)
+                .sorted()
+                .toList();
+    }
+
     /** The values that conditions are compared with. */
     List<Stored> compared(Mark from, Mark to, DiffQuery query) {
         List<Stored> values = new ArrayList<>();

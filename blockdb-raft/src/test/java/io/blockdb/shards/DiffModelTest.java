@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
@@ -19,6 +21,8 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.io.Environment;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Cut;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.LocalStore;
@@ -139,6 +143,7 @@ class DiffModelTest {
                 // A short period is read from the ledger, and a long one from the index.
                 int from = random.nextBoolean() ? random.nextInt(to + 1) : Math.max(0, to - random.nextInt(5));
                 compare(subject, marks.get(from), marks.get(to));
+                compareActivity(subject, marks.get(from), marks.get(to));
             }
             compareState(subject, marks.get(random.nextInt(2, marks.size())));
         }
@@ -214,6 +219,26 @@ class DiffModelTest {
                 compared.stream().filter(value -> !model.isReadable(value)).count(),
                 totals.gaps().stream().mapToLong(gap -> gap.missing()).sum(),
                 asked);
+    }
+
+    private void compareActivity(Subject subject, Mark from, Mark to) throws IOException {
+        ActivityQuery query =
+                ActivityQuery.of(TABLE, DiffQuery.of(TABLE).keysOnly().limit(random.nextInt(10, 200)));
+        List<String> found = new ArrayList<>();
+        String cursor = null;
+        do {
+            ActivityResult result = subject.read(to.point())
+                    .activity(new ActivityRequest(from.point(), ReadPoint.NOW, query, cursor), id -> true);
+            for (ActivityPage.Row row : result.page().rows()) {
+                found.add(row.event().timestamp()
+                        + row.event().author()
+                        + row.event().kind()
+                        + new String(row.change().key(), UTF_8));
+            }
+            cursor = result.cursor();
+        } while (cursor != null);
+        assertIterableEquals(
+                model.activity(from, to), found.stream().sorted().toList(), from.point() + " to " + to.point());
     }
 
     private DiffTotals totals(List<Expected> rows) {

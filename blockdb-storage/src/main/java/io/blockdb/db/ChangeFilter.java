@@ -39,6 +39,11 @@ public final class ChangeFilter {
         return listed;
     }
 
+    /** Counts the gaps of all values so far, for a caller that ends no records. */
+    public void keepGaps() {
+        compared = matcher.settleGaps(true);
+    }
+
     /** Totals that have only the gaps. */
     public DiffTotals gaps() {
         return DiffTotals.NONE.withGaps(

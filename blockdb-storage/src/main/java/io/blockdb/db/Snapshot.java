@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
+import io.blockdb.db.diff.ActivityScan;
 import io.blockdb.db.diff.DiffBound;
 import io.blockdb.db.diff.DiffExecution;
 import io.blockdb.db.diff.LargeValues;
@@ -270,5 +271,31 @@ public final class Snapshot {
         NavigableMap<byte[], Long> late = new TreeMap<>(Arrays::compareUnsigned);
         replaced.forEach((key, other) -> late.put(key, other.sequence()));
         return new DiffBound(sequence(), moment.time(), late);
+    }
+
+    /**
+     * A page of the activity after an earlier snapshot, up to this one.
+     *
+     * @param remaining as in the page before; {@link Long#MAX_VALUE} for the first one
+     * @hidden
+     */
+    @Internal
+    public ActivityPage activity(Snapshot from, ActivityQuery query, long remaining) throws IOException {
+        return activity(
+                new ActivityScan.Bound(from.sequence(), Map.of()),
+                new ActivityScan.Bound(sequence(), Map.of()),
+                query,
+                remaining);
+    }
+
+    /**
+     * The same in a shard, between two cuts.
+     *
+     * @hidden
+     */
+    @Internal
+    public ActivityPage activity(ActivityScan.Bound from, ActivityScan.Bound to, ActivityQuery query, long remaining)
+            throws IOException {
+        return new ActivityScan(view, moment.blocks(), query).run(from, to, remaining);
     }
 }

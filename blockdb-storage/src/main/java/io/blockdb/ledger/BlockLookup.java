@@ -3,6 +3,8 @@ package io.blockdb.ledger;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,24 @@ final class BlockLookup {
     LedgerBlock ofSequence(@Nullable LedgerPoint head, long sequence, BlockReader reading) throws IOException {
         checkBelow("sequence", sequence, head == null ? 0 : head.entries());
         return read(pool.segmentOfSequence(sequence), Long.MAX_VALUE, sequence, reading);
+    }
+
+    /** Reads the bodies of the blocks from the nearest frame in the index up to the one that contains a sequence number. */
+    List<LedgerBlock> bodiesUpTo(@Nullable LedgerPoint head, long sequence) throws IOException {
+        checkBelow("sequence", sequence, head == null ? 0 : head.entries());
+        long number = pool.segmentOfSequence(sequence);
+        try (Segment segment = pool.acquire(number)) {
+            SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
+            FrameIndex index = pool.index(number);
+            long last = reader.find(index, Long.MAX_VALUE, sequence);
+            List<LedgerBlock> bodies = new ArrayList<>();
+            for (long offset = index.atSequence(sequence).offset(); offset <= last; ) {
+                LedgerBlock body = reader.bodyAt(offset);
+                bodies.add(body);
+                offset += body.frameLength();
+            }
+            return bodies;
+        }
     }
 
     private LedgerBlock read(long number, long height, long sequence, BlockReader reading) throws IOException {

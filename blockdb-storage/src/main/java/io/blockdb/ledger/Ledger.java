@@ -432,11 +432,7 @@ public final class Ledger implements AutoCloseable {
         return lookup.atHeight(head, height, SegmentReader::bodyAt);
     }
 
-    /**
-     * Reads the block that contains a sequence number, which must be below the head.
-     *
-     * @throws IllegalArgumentException if it is not
-     */
+    /** Like {@link #blockAtHeight}, for the block that contains a sequence number. */
     public LedgerBlock blockOfSequence(long sequence) throws IOException {
         return lookup.ofSequence(head, sequence, SegmentReader::blockAt);
     }
@@ -444,6 +440,11 @@ public final class Ledger implements AutoCloseable {
     /** Like {@link #blockOfSequence}, without the values that have their own frames. {@link #value} reads those. */
     public LedgerBlock bodyOfSequence(long sequence) throws IOException {
         return lookup.ofSequence(head, sequence, SegmentReader::bodyAt);
+    }
+
+    /** As {@link #bodyOfSequence}, after some of the blocks directly before it. It is for reading backwards. */
+    public List<LedgerBlock> bodiesUpTo(long sequence) throws IOException {
+        return lookup.bodiesUpTo(head, sequence);
     }
 
     /** Reads the block at a location. */

@@ -6,12 +6,8 @@ import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.RecordChange;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,21 +41,11 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
             Predicate<String> named,
             Pages pages)
             throws IOException {
-        List<String> authors = new ArrayList<>(query.authors());
-        List<Principal> principals =
-                authors.isEmpty() ? List.of() : replica.principals().list();
-        for (Principal principal : principals) {
-            for (String wanted : query.authors()) {
-                // The name of a principal also stands for its id before an end user, as in web-shop/ann.
-                if ((wanted + "/").startsWith(principal.name() + "/") && named.test(principal.id())) {
-                    authors.add(
-                            principal.id() + wanted.substring(principal.name().length()));
-                }
-            }
-        }
+        List<String> authors = AuthorNames.withIds(query.authors(), replica, named);
         DiffPage page = pages.read(query.by(authors));
         // A program may record any text as the author, so only an empty result shows that a name is wrong.
-        if (!principals.isEmpty()
+        if (!authors.isEmpty()
+                && !replica.principals().list().isEmpty()
                 && authors.stream()
                         .map(author -> Author.parse(author).principal())
                         .noneMatch(id -> id.isEmpty() || Principal.isId(id))
@@ -69,19 +55,7 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
                     + "' is no name that you may see, and no such change records this text as its author or"
                     + " end user: check the spelling, or give the id of 16 lowercase hex digits");
         }
-        Set<String> ids = new HashSet<>();
-        for (RecordChange change : page.changes()) {
-            change.events().forEach(event -> ids.add(event.author()));
-            change.values().forEach(value -> ids.add(value.author()));
-        }
-        Map<String, String> names = new HashMap<>();
-        for (String id : ids) {
-            String name = named.test(id) ? Entry.Author.of(id, replica).name() : null;
-            if (name != null) {
-                names.put(id, name);
-            }
-        }
-        return new DiffResult(from, to, page, names);
+        return new DiffResult(from, to, page, AuthorNames.of(page.changes(), replica, named));
     }
 
     private static boolean findsNothing(DiffPage first, DiffQuery query, Pages pages) throws IOException {

@@ -1,6 +1,7 @@
 package io.blockdb.service;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
 import io.blockdb.db.DiffQuery;
@@ -20,7 +21,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A snapshot of one ledger in this process. */
-record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPresent) implements Moment {
+record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPresent)
+        implements Moment, ActivityReader.Ledgers {
     /** A revision of a database with as much as was asked for. */
     static Entry entry(Replica replica, BlockDb db, Revision revision, EntryDetail detail) throws IOException {
         long sequence = revision.sequence();
@@ -160,5 +162,27 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPre
     private static DatedCut dated(Snapshot snapshot) {
         return new DatedCut(
                 new Cut(List.of(snapshot.height())), snapshot.withSinceExpired().timeMicros());
+    }
+
+    @Override
+    public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
+        return new ActivityReader(replica, dated(snapshot), this).read(request, named);
+    }
+
+    @Override
+    public Cut cutOf(ReadPoint at) throws IOException {
+        Snapshot past = start(at);
+        return new Cut(List.of(past == null ? Math.min(0, snapshot.height()) : past.height()));
+    }
+
+    @Override
+    public List<ActivityReader.Part> pages(Cut from, Cut to, ActivityQuery query, List<Long> remaining)
+            throws IOException {
+        Snapshot start = at(from);
+        return List.of(new ActivityReader.Part(start.sequence(), at(to).activity(start, query, remaining.get(0))));
+    }
+
+    private Snapshot at(Cut cut) throws IOException {
+        return cut.equals(cut()) ? snapshot : LocalStore.snapshot(db, ReadPoint.NOW.cut(cut));
     }
 }

@@ -91,6 +91,14 @@ public interface Moment {
     DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException;
 
     /**
+     * A page of what clients have written, deleted and erased in any table, the newest entry first.
+     *
+     * @param named whether the caller may know the name of an author's principal
+     * @throws IllegalArgumentException if the period ends before it begins, or the cursor is of another database
+     */
+    ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException;
+
+    /**
      * The tables, sorted by name.
      *
      * @param sizes whether to say how large each is now

@@ -6,6 +6,8 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.db.TableRules;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
@@ -74,5 +76,10 @@ record TransactionMoment(Moment outside, Tx transaction) implements Moment {
     @Override
     public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
         return outside.diff(from, query, named);
+    }
+
+    @Override
+    public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
+        return outside.activity(request, named);
     }
 }

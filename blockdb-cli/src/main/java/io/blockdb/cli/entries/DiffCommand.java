@@ -2,8 +2,8 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.SingleShardGuard;
-import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.PeriodOptions;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.ExitCode;
@@ -26,12 +26,10 @@ import io.blockdb.text.Encoding;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -51,6 +49,7 @@ import picocli.CommandLine.Option;
             "Examples:",
             "  blockdb-cli diff --table payments --from 2026-03-31",
             "  blockdb-cli diff --table payments --kind changed,deleted --author ada --output csv",
+            "  blockdb-cli diff --table payments --from 2026-03-31 --fields '*' --for-spreadsheet",
             "  blockdb-cli diff --table payments --from 2026-03-31 --where 'total > 1000' --sum total",
             "  blockdb-cli diff --table payments --prefix 2026-03/ --from 2026-03-31 --proved"
         })
@@ -60,19 +59,8 @@ public final class DiffCommand extends BaseCommand {
     @Mixin
     private TableOption table;
 
-    @Option(
-            names = "--from",
-            paramLabel = "MOMENT",
-            converter = AtOption.Converter.class,
-            description = "The first moment; default: before the first entry.")
-    private @Nullable AtOption from;
-
-    @Option(
-            names = "--to",
-            paramLabel = "MOMENT",
-            converter = AtOption.Converter.class,
-            description = "The second moment; default: now.")
-    private @Nullable AtOption to;
+    @Mixin
+    private PeriodOptions period;
 
     @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys that begin with this.")
     private String prefix = "";
@@ -83,27 +71,8 @@ public final class DiffCommand extends BaseCommand {
             description = "How the prefix is written: text (default), base64 or hex.")
     private Encoding encoding = Encoding.TEXT;
 
-    @Option(
-            names = "--kind",
-            paramLabel = "KIND",
-            split = ",",
-            description = "Only records that were added, changed, deleted, expired or erased.")
-    private List<String> kinds = new ArrayList<>();
-
-    @Option(
-            names = "--author",
-            paramLabel = "NAME",
-            description = "Only what this principal or end user did: a name, an id, or PRINCIPAL/USER.")
-    private @Nullable String author;
-
-    @Option(
-            names = "--where",
-            paramLabel = "CONDITIONS",
-            description = "Only records that had such a value in the period, as for 'find'.")
-    private String where = "";
-
-    @Option(names = "--keys-only", description = "Leave the values out.")
-    private boolean keysOnly;
+    @Mixin
+    private ChangeOptions changes;
 
     @Option(names = "--count", description = "Print only how many records there are of each kind.")
     private boolean count;
@@ -125,12 +94,9 @@ public final class DiffCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         DiffQuery query = query();
-        DiffPrinter printer = new DiffPrinter(session(), format(), query);
+        DiffPrinter printer = new DiffPrinter(session(), format(), query, changes.fields(format(), query));
         try {
-            AsOf start = from == null ? null : AtOption.asOf(from);
-            if (AsOf.NOW.equals(start)) {
-                messages().note("a date means its end: for the changes of today, give the date of yesterday as --from");
-            }
+            AsOf start = period.start(messages());
             return checked.asked()
                     ? check(start, query, printer)
                     : database().reading(db -> read(db, start, query, printer));
@@ -140,27 +106,13 @@ public final class DiffCommand extends BaseCommand {
     }
 
     private DiffQuery query() {
-        DiffQuery query = DiffQuery.of(table.toRead())
-                .range(KeyRange.prefix(encoding.decode("--prefix", prefix)))
-                .only(kinds.stream()
-                        .map(kind -> parse("--kind", kind, RecordChange.Kind::parse))
-                        .toArray(RecordChange.Kind[]::new));
-        query = author == null ? query : parse("--author", author, query::by);
-        query = parse("--where", where, query::where);
-        return count || !sum.isEmpty() ? parse("--sum", sum, query::totals) : keysOnly ? query.keysOnly() : query;
-    }
-
-    private static <T> T parse(String option, String text, Function<String, T> parser) {
-        try {
-            return parser.apply(text);
-        } catch (IllegalArgumentException e) {
-            throw new UsageException(option + ": " + e.getMessage());
-        }
+        DiffQuery query = changes.query(table.toRead()).range(KeyRange.prefix(encoding.decode("--prefix", prefix)));
+        return count || !sum.isEmpty() ? ChangeOptions.parse("--sum", sum, query::totals) : query;
     }
 
     private int read(Database db, @Nullable AsOf first, DiffQuery query, DiffPrinter printer) throws IOException {
         SingleShardGuard.note(db, query.table(), messages());
-        Moment end = db.read(AtOption.asOf(to).point());
+        Moment end = db.read(period.end().point());
         ReadPoint start = first == null ? null : first.point();
         DiffTotals totals = pages(
                 end, start, query, (change, names) -> printer.add(change, names, between(end, change, printer)::get));
@@ -177,7 +129,7 @@ public final class DiffCommand extends BaseCommand {
         void accept(RecordChange change, Map<String, String> names) throws IOException;
     }
 
-    private DiffTotals pages(Moment end, @Nullable ReadPoint first, DiffQuery query, ChangeHandler changes)
+    private DiffTotals pages(Moment end, @Nullable ReadPoint first, DiffQuery query, ChangeHandler handler)
             throws IOException {
         DiffTotals totals = DiffTotals.NONE;
         ReadPoint start = first;
@@ -186,7 +138,7 @@ public final class DiffCommand extends BaseCommand {
             session().cancellation().check();
             DiffResult result = end.diff(start, query.limit(Query.LIMIT_MAX).after(next));
             for (RecordChange change : result.page().changes()) {
-                changes.accept(change, result.names());
+                handler.accept(change, result.names());
             }
             totals = totals.plus(result.page().totals());
             start = result.start();
@@ -216,7 +168,7 @@ public final class DiffCommand extends BaseCommand {
     }
 
     /** A field that some records lack is usual. One that cannot be compared, or that none has, makes the answer worthless. */
-    private static int exitCode(DiffTotals totals) {
+    static int exitCode(DiffTotals totals) {
         boolean emptySum = totals.sums().stream()
                 .anyMatch(sum -> sum.unreadable() > 0
                         && sum.before().signum() == 0
@@ -229,15 +181,14 @@ public final class DiffCommand extends BaseCommand {
     }
 
     private int check(@Nullable AsOf start, DiffQuery query, DiffPrinter printer) throws IOException {
-        CheckedDiff.Result result =
-                checked.run(session(), database(), start, AtOption.asOf(to), query, (change, values) -> {
-                    try {
-                        session().cancellation().check();
-                        printer.add(change, Map.of(), values);
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                });
+        CheckedDiff.Result result = checked.run(session(), database(), start, period.end(), query, (change, values) -> {
+            try {
+                session().cancellation().check();
+                printer.add(change, Map.of(), values);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
         Verdict verdict = result.verdict();
         if (!query.sum().isEmpty() && verdict.unproved().contains(Verdict.Caveat.WITHHELD_VALUES)) {
             throw new IOException("the server withholds values and proves no erasure of them, so no sum is proved");

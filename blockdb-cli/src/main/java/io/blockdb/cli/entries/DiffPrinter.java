@@ -1,15 +1,11 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.base.Author;
-import io.blockdb.base.TimeText;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Column;
-import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
-import io.blockdb.db.FieldChange;
 import io.blockdb.db.Hits;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.RecordChange.Event;
@@ -19,14 +15,11 @@ import io.blockdb.db.TotalsBuilder;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongFunction;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,16 +46,21 @@ final class DiffPrinter {
     private final OutputFormat format;
     private final DiffQuery query;
     private final TotalsBuilder listed;
+    private final ChangeFormat shown;
+    private final @Nullable FieldCsv csv;
 
-    /** Null if the output is for people, or has only totals. */
+    /** Null if the output is for people, has only totals, or has columns for fields. */
     private final @Nullable Rows rows;
 
-    DiffPrinter(CliSession session, OutputFormat format, DiffQuery query) {
+    /** @param fields as in {@link ChangeOptions#fields} */
+    DiffPrinter(CliSession session, OutputFormat format, DiffQuery query, @Nullable List<String> fields) {
         this.session = session;
         this.format = format;
         this.query = query;
         this.listed = new TotalsBuilder(query.sum());
-        this.rows = format == OutputFormat.TABLE || query.output() == DiffQuery.Content.TOTALS
+        this.shown = new ChangeFormat(session, query.output() == DiffQuery.Content.VALUES, Integer.MAX_VALUE);
+        this.csv = fields == null ? null : new FieldCsv(shown, List.of(), fields);
+        this.rows = csv != null || format == OutputFormat.TABLE || query.output() == DiffQuery.Content.TOTALS
                 ? null
                 : Rows.of(format, session, COLUMNS);
     }
@@ -70,17 +68,12 @@ final class DiffPrinter {
     /** The sequence of the first value that the steps of a change need, and that it does not have. */
     OptionalLong firstLackingValue(RecordChange change) {
         return change.events().stream()
-                .filter(event ->
-                        rows == null && showsValues() && (event.kind() == Kind.ADDED || event.kind() == Kind.CHANGED))
+                .filter(event -> format == OutputFormat.TABLE
+                        && shown.showsValues()
+                        && (event.kind() == Kind.ADDED || event.kind() == Kind.CHANGED))
                 .mapToLong(Event::sequence)
-                .filter(sequence -> known(change, sequence).isEmpty())
+                .filter(sequence -> ChangeFormat.known(change, sequence).isEmpty())
                 .min();
-    }
-
-    private static Optional<Value> known(RecordChange change, long sequence) {
-        return change.values().stream()
-                .filter(value -> value.sequence() == sequence)
-                .findAny();
     }
 
     /**
@@ -89,57 +82,32 @@ final class DiffPrinter {
      */
     void add(RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> others) throws IOException {
         listed.add(change);
-        if (rows != null) {
+        if (csv != null) {
+            csv.add(List.of(), change, names);
+        } else if (rows != null) {
             rows.add(
                     change.key(),
                     change.kind().toString(),
-                    bytes(change.before()),
-                    bytes(change.after()),
-                    bytes(change.previous()),
-                    state(change.before()),
-                    state(change.after()),
-                    fields(change),
+                    shown.bytes(change.before()),
+                    shown.bytes(change.after()),
+                    shown.bytes(change.previous()),
+                    shown.state(change.before()),
+                    shown.state(change.after()),
+                    shown.fields(change, format),
                     events(change, names),
                     change.eventCount());
         } else if (query.output() != DiffQuery.Content.TOTALS) {
-            print(change, names, others);
+            shown.print(change.kind() + " " + Text.shown(change.key()), change, names, others);
         }
-    }
-
-    private boolean showsValues() {
-        return query.output() == DiffQuery.Content.VALUES;
-    }
-
-    private byte @Nullable [] bytes(@Nullable Value value) {
-        return value != null && showsValues() ? value.bytes() : null;
-    }
-
-    private String state(@Nullable Value value) {
-        if (value == null) {
-            return "absent";
-        }
-        return value.erasureSequence() >= 0
-                ? "erased"
-                : value.bytes() == null && showsValues() ? "withheld" : "present";
-    }
-
-    private @Nullable Object fields(RecordChange change) {
-        List<FieldChange> fields = showsValues() ? change.fields() : null;
-        if (fields == null) {
-            return null;
-        }
-        return format == OutputFormat.CSV
-                ? fields.stream().map(FieldChange::field).collect(Collectors.joining(", "))
-                : fields.stream()
-                        .map(field -> object("field", field.field(), "before", field.before(), "after", field.after()))
-                        .toList();
     }
 
     private Object events(RecordChange change, Map<String, String> names) {
         return format == OutputFormat.CSV
-                ? change.events().stream().map(event -> sentence(event, names)).collect(Collectors.joining("; "))
+                ? change.events().stream()
+                        .map(event -> ChangeFormat.sentence(event, names))
+                        .collect(Collectors.joining("; "))
                 : change.events().stream()
-                        .map(event -> object(
+                        .map(event -> ChangeFormat.object(
                                 "kind",
                                 event.kind().toString(),
                                 "sequence_number",
@@ -151,93 +119,6 @@ final class DiffPrinter {
                                 "author_name",
                                 names.get(event.author())))
                         .toList();
-    }
-
-    private static Map<String, @Nullable Object> object(@Nullable Object... namesAndValues) {
-        Map<String, @Nullable Object> object = new LinkedHashMap<>();
-        for (int i = 0; i < namesAndValues.length; i += 2) {
-            object.put(String.valueOf(namesAndValues[i]), namesAndValues[i + 1]);
-        }
-        return object;
-    }
-
-    private static String sentence(Event event, Map<String, String> names) {
-        String id = event.author();
-        String author = Author.parse(id).describe(names.get(id));
-        return event.kind() + " " + TimeText.of(event.timestamp()) + (id.isEmpty() ? "" : " by " + author) + ", entry "
-                + event.sequence();
-    }
-
-    private void print(RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> others)
-            throws IOException {
-        Output out = session.out();
-        out.line(session.style().strong(change.kind() + " " + Text.shown(change.key())));
-        Value current = change.before();
-        long earlier = change.eventCount() - change.events().size();
-        if (earlier > 0) {
-            out.line("@@ " + CountFormat.format(earlier, "earlier event") + ", which 'history' shows");
-            lines("", showsValues() ? text(current) : null, null);
-            current = null;
-        }
-        for (Event event : change.events()) {
-            out.line("@@ " + Text.printable(sentence(event, names)));
-            if (showsValues()) {
-                current = step(
-                        event,
-                        current,
-                        () -> known(change, event.sequence()).orElseGet(() -> others.apply(event.sequence())));
-            }
-        }
-        out.line("");
-    }
-
-    /** Prints what an event has done, and returns the value after it. An unknown value is null, so the next one is shown whole. */
-    private @Nullable Value step(Event event, @Nullable Value before, Supplier<@Nullable Value> written)
-            throws IOException {
-        if (event.kind() == Kind.ERASED) {
-            session.out().line(" (erased)");
-            return before;
-        }
-        boolean writes = event.kind() == Kind.ADDED || event.kind() == Kind.CHANGED;
-        Value after = writes ? written.get() : null;
-        compare(before, after);
-        if (writes && after == null) {
-            lines("", null, "(not shown: see 'history')");
-        }
-        return after;
-    }
-
-    private void compare(@Nullable Value before, @Nullable Value after) throws IOException {
-        List<FieldChange> fields = FieldChange.between(bytes(before), bytes(after));
-        if (before != null && after != null && before.bytes() != null && Arrays.equals(before.bytes(), after.bytes())) {
-            session.out().line(" " + text(after));
-        } else if (fields == null || fields.isEmpty()) {
-            lines("", text(before), text(after));
-        } else {
-            for (FieldChange field : fields) {
-                lines(field.field() + ": ", field.before(), field.after());
-            }
-        }
-        if (before != null && after != null && before.expiresAt() != after.expiresAt()) {
-            lines("", expiry(before), expiry(after));
-        }
-    }
-
-    private static String expiry(Value value) {
-        return value.expiresAt() == 0 ? "(never expires)" : "(expires " + TimeText.of(value.expiresAt()) + ")";
-    }
-
-    private @Nullable String text(@Nullable Value value) {
-        return value == null ? null : value.bytes() == null ? "(" + state(value) + ")" : Text.shown(value.bytes());
-    }
-
-    private void lines(String label, @Nullable String before, @Nullable String after) throws IOException {
-        if (before != null) {
-            session.out().line(session.style().bad("-" + Text.printable(label + before)));
-        }
-        if (after != null) {
-            session.out().line(session.style().good("+" + Text.printable(label + after)));
-        }
     }
 
     /**
@@ -258,7 +139,9 @@ final class DiffPrinter {
                 .filter(kind -> totals.count(kind) > 0)
                 .map(kind -> CountFormat.format(totals.count(kind)) + " " + kind)
                 .collect(Collectors.joining(", "));
-        if (rows != null) {
+        if (csv != null) {
+            csv.end();
+        } else if (rows != null) {
             rows.close();
         } else if (format != OutputFormat.TABLE) {
             printRow(totals);
@@ -315,7 +198,7 @@ final class DiffPrinter {
                     totals.compared() < 0
                             ? null
                             : totals.gaps().stream()
-                                    .map(gap -> object(
+                                    .map(gap -> ChangeFormat.object(
                                             "field",
                                             gap.field(),
                                             "missing",

@@ -1,11 +1,16 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.EmbeddedDatabase;
 import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.Confirmation;
+import io.blockdb.cli.frame.PeriodOptions;
 import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.client.AsOf;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceChecker;
@@ -15,6 +20,7 @@ import io.blockdb.evidence.RevealedKey;
 import io.blockdb.io.PartFile;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
+import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.Sizes;
@@ -41,10 +47,13 @@ import picocli.CommandLine.Parameters;
             "is missing. That proof shows the keys of some other records, and the command lists them. The file",
             "holds up to 16 MiB. 'check' checks it with a key from elsewhere. The file needs a new",
             "signature, so a directory is opened for writing; while a server has it, use --url.",
+            "With --from or --to, the file has the records that changed in that period, and all others with",
+            "their common prefix. If there are such others, the command asks first. Exit code 1: no file.",
             "",
             "Examples:",
             "  blockdb-cli evidence invoice-17 --output invoice-17.html",
-            "  blockdb-cli evidence --table payments --prefix 2026-03/ --output march.html"
+            "  blockdb-cli evidence --table payments --prefix 2026-03/ --output march.html",
+            "  blockdb-cli evidence --table payments --from 2026-03-31 --output late.html"
         })
 public final class EvidenceCommand extends BaseCommand {
     @Parameters(index = "0", arity = "0..1", paramLabel = "KEY", description = "The key of one record.")
@@ -67,6 +76,12 @@ public final class EvidenceCommand extends BaseCommand {
     @Mixin
     private TableOption table;
 
+    @Mixin
+    private PeriodOptions period;
+
+    @Option(names = "--yes", description = "Do not ask if the file covers records that did not change in the period.")
+    private boolean yes;
+
     @Option(
             names = "--output",
             required = true,
@@ -76,9 +91,15 @@ public final class EvidenceCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        EvidenceSelection selection = selection();
+        EvidenceSelection asked = selection();
         ReceiptFile.check("--output", file);
         DatabaseProvider source = database();
+        ChangedRecords changed = period.given() ? source.reading(db -> changed(db, asked)) : null;
+        if (changed != null && changed.count() == 0) {
+            messages().note("no such record has changed in this period, so no file was written");
+            return ExitCode.NO;
+        }
+        EvidenceSelection selection = changed == null ? asked : changed.cover();
         byte[] bytes = source.signing(db -> {
             if (db instanceof RemoteDatabase server) {
                 return server.execute(ProofCalls.evidence(
@@ -91,6 +112,10 @@ public final class EvidenceCommand extends BaseCommand {
         });
         Evidence evidence = checked(bytes, selection);
         EvidenceRows made = new EvidenceRows(evidence);
+        if (changed != null && !confirmed(made, changed.count())) {
+            messages().note("no file was written");
+            return ExitCode.NO;
+        }
         PartFile.write(file, bytes);
         out().line("Wrote " + Text.printable(file.toString()) + " (" + Sizes.format(bytes.length) + "): "
                 + made.contents());
@@ -99,6 +124,31 @@ public final class EvidenceCommand extends BaseCommand {
         }
         printRevealed(evidence.revealedKeys());
         return ExitCode.DONE;
+    }
+
+    private ChangedRecords changed(Database db, EvidenceSelection within) throws IOException {
+        AsOf start = period.start(messages());
+        try {
+            ChangedRecords changed = ChangedRecords.find(
+                    within,
+                    start == null ? null : start.point(),
+                    db.read(period.end().point()),
+                    session().cancellation());
+            UnknownTable.refuse(db, within.table());
+            return changed;
+        } catch (NoSuchMomentException e) {
+            throw new UsageException("--from or --to: " + e.getMessage());
+        }
+    }
+
+    private boolean confirmed(EvidenceRows made, long changed) throws IOException {
+        messages()
+                .note(CountFormat.format(changed, "record")
+                        + " changed in this period. The file covers whole histories up to now: " + made.contents());
+        String others = CountFormat.format(made.records() - changed, "other record");
+        return yes
+                || made.records() == changed
+                || Confirmation.ask(session(), "Save it with " + others + "?", "the file would also show " + others);
     }
 
     private void printRevealed(List<RevealedKey> keys) throws IOException {

@@ -94,18 +94,21 @@ record EvidenceRows(Evidence evidence) {
         return withholds + (evidence.complete() ? "" : (withholds.isEmpty() ? ", but" : " and") + " may lack entries");
     }
 
+    long records() {
+        return evidence.revisions().stream()
+                .map(revision -> ByteBuffer.wrap(revision.entry().key()))
+                .distinct()
+                .count();
+    }
+
     /** How many records it has, and which. */
     String contents() {
         EvidenceSelection selection = evidence.selection();
         List<Evidence.Revision> revisions = evidence.revisions();
-        long records = revisions.stream()
-                .map(revision -> ByteBuffer.wrap(revision.entry().key()))
-                .distinct()
-                .count();
         String key = "'" + Text.shown(selection.key()) + "'";
         String which = selection.oneKey()
                 ? "key " + key
-                : CountFormat.format(records, "record")
+                : CountFormat.format(records(), "record")
                         + (selection.key().length == 0 ? "" : " with the prefix " + key);
         return CountFormat.format(revisions.size(), "entry") + " of " + which + " in table "
                 + Text.printable(selection.table().toString());

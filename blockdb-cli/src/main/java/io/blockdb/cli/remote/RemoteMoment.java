@@ -17,6 +17,8 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableRules;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
@@ -96,7 +98,7 @@ final class RemoteMoment implements Moment {
     private boolean isAbsentKey(CallException failure) {
         return failure.code() == ErrorCode.NOT_FOUND
                 && (String.valueOf(failure.getMessage()).startsWith("Key ")
-                        || !failure.request().path().matches(".*([?&]at=|/diff\\?).*"));
+                        || !failure.request().path().matches(".*([?&]at=|/(diff|activity)\\?).*"));
     }
 
     /** The moment of a table. System tables are those of the first ledger. */
@@ -329,5 +331,15 @@ final class RemoteMoment implements Moment {
         fix(result.to().cut());
         point = result.to().in(point);
         return result;
+    }
+
+    @Override
+    public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
+        ReadPoint end = !request.to().isPresent() ? request.to() : cut == null ? point : point.cut(cut);
+        try {
+            return execute(DiffCalls.activity(request, end, false));
+        } catch (IllegalArgumentException e) {
+            return execute(DiffCalls.activity(request, end, true));
+        }
     }
 }

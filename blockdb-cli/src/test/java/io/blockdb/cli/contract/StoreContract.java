@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
@@ -28,6 +30,8 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
@@ -141,6 +145,34 @@ public abstract class StoreContract {
                     read(ReadPoint.NOW).diff(null, DiffQuery.of(table).by(wanted));
             assertEquals(KEYS, found.page().changes().size(), wanted);
         }
+    }
+
+    @Test
+    void theActivityOfAPeriodContinuesAtALaterMoment() throws IOException {
+        filled();
+        ReadPoint from = ReadPoint.NOW.cut(read(ReadPoint.NOW).cut());
+        List<TableName> written = List.of(filled(), filled());
+        ActivityQuery query = ActivityQuery.of(
+                null, DiffQuery.of(TableName.DEFAULT).where("* contains '1'").limit(2));
+        List<String> found = new ArrayList<>();
+        String cursor = null;
+        do {
+            ActivityResult result =
+                    read(ReadPoint.NOW).activity(new ActivityRequest(from, ReadPoint.NOW, query, cursor), id -> true);
+            for (ActivityPage.Row row : result.page().rows()) {
+                found.add(written.indexOf(row.table()) + new String(row.change().key(), UTF_8));
+                assertEquals(
+                        author(),
+                        new Entry.Author(
+                                row.event().author(),
+                                result.names().get(row.event().author())));
+            }
+            cursor = result.cursor();
+            filled();
+        } while (cursor != null);
+        assertEquals(
+                List.of("0k01", "0k10", "0k11", "1k01", "1k10", "1k11"),
+                found.stream().sorted().toList());
     }
 
     private static @Nullable String text(@Nullable Entry entry) {

@@ -2,11 +2,16 @@ package io.blockdb.client.wire;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
 import io.blockdb.db.RecordChange;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.DiffResult;
@@ -23,8 +28,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The call that lists changes. The position of its query, and that of its page, is the server's cursor in UTF-8. */
+/** The calls that list changes and activity. The position of a query for changes, and that of its page, is the server's cursor in UTF-8. */
 public final class DiffCalls {
+    private static final String NO_PROGRESS =
+            "the listing makes no progress: the server returned the same cursor again";
+
     private final Map<String, String> names = new HashMap<>();
 
     private DiffCalls() {}
@@ -41,13 +49,11 @@ public final class DiffCalls {
         ApiRequest request = ApiRequest.get("/api/v1/diff")
                 .with("table", query.table())
                 .with("encoding", "base64")
-                .with("from", from == null ? null : from.isPresent() ? LocalDate.now(ZoneOffset.UTC) : from.text())
+                .with("from", start(from))
                 .with("to", to.text())
                 .with("from_key", query.range().from())
                 .with("to_key", query.range().to())
-                .with(
-                        "kind",
-                        unlessEmpty(query.kinds().stream().map(String::valueOf).collect(Collectors.joining(","))))
+                .with("kind", joined(query.kinds()))
                 .with("where", unlessEmpty(query.where()))
                 .with("keys_only", query.output() == DiffQuery.Content.KEYS)
                 .with("count", totals)
@@ -61,6 +67,55 @@ public final class DiffCalls {
                 new DiffCalls().result(answer, cursor, totals, !query.where().isBlank()));
     }
 
+    /** A page of activity up to a moment. A server takes at most one table and one author. */
+    public static ApiCall<ActivityResult> activity(ActivityRequest asked, ReadPoint to, boolean usualLength) {
+        ActivityQuery query = asked.query();
+        return ApiRequest.get("/api/v1/activity")
+                .with("encoding", "base64")
+                .with("table", query.tables() == null ? null : joined(query.tables()))
+                .with("from", start(asked.from()))
+                .with("to", to.text())
+                .with("kind", joined(query.kinds()))
+                .with(
+                        "author",
+                        query.authors().isEmpty() ? null : query.authors().get(0))
+                .with("where", unlessEmpty(query.where()))
+                .with("keys_only", query.keysOnly())
+                .with("limit", usualLength ? null : Math.min(query.limit(), PagedQuery.PAGE_MAX))
+                .with("cursor", asked.cursor())
+                .reading(answer -> new DiffCalls().activityResult(answer, asked.cursor()));
+    }
+
+    private ActivityResult activityResult(ResponseFields answer, @Nullable String cursor)
+            throws IOException, MalformedException {
+        String next = answer.has("cursor") ? answer.text("cursor") : null;
+        if (next != null && next.equals(cursor)) {
+            throw new IOException(NO_PROGRESS);
+        }
+        List<ActivityPage.Row> rows = answer.objects(
+                "entries",
+                row -> new ActivityPage.Row(
+                        row.text("ledger_id"),
+                        row.count("sequence_number"),
+                        TableName.of(row.text("table")),
+                        change(row)));
+        DiffTotals gaps = DiffTotals.NONE.withGaps(
+                answer.number("compared", 0), answer.objectsIfAny("gaps", PagedQuery.Page::gap));
+        return new ActivityResult(
+                new ActivityPage(
+                        rows, answer.count("examined"), answer.count("remaining"), answer.number("reached", -1), gaps),
+                names,
+                next);
+    }
+
+    private static @Nullable Object start(@Nullable ReadPoint from) {
+        return from == null ? null : from.isPresent() ? LocalDate.now(ZoneOffset.UTC) : from.text();
+    }
+
+    private static @Nullable String joined(List<?> items) {
+        return unlessEmpty(items.stream().map(String::valueOf).collect(Collectors.joining(",")));
+    }
+
     private static @Nullable String unlessEmpty(String text) {
         return text.isEmpty() ? null : text;
     }
@@ -69,7 +124,7 @@ public final class DiffCalls {
             throws IOException, MalformedException {
         byte[] next = answer.has("cursor") ? answer.text("cursor").getBytes(UTF_8) : null;
         if (next != null && Arrays.equals(next, cursor)) {
-            throw new IOException("the listing makes no progress: the server returned the same cursor again");
+            throw new IOException(NO_PROGRESS);
         }
         DiffPage page = new DiffPage(
                 answer.objects("changes", this::change),

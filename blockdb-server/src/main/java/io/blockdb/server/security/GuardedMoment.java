@@ -6,12 +6,15 @@ import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.TableRules;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ReceiptRights;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.StoreScan;
@@ -173,5 +176,31 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
         guard.logRead("diff", query.table(), query.range());
         boolean withoutValues = query.output() == DiffQuery.Content.VALUES && !caller.mayRead(query.table());
         return moment.diff(from, withoutValues ? query.keysOnly() : query, named.and(id -> mayName(caller, id)));
+    }
+
+    /** A reader gets the entries of its tables. An auditor gets all others too, without their values. */
+    @Override
+    public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
+
+        ReceiptRights rights = caller.receiptRights();
+        List<TableName> readable = caller.isAdmin() || rights.readsAll() ? null : rights.reads();
+        List<TableName> tables = request.query().tables();
+        if (tables == null) {
+            tables = caller.mayAudit() ? null : readable;
+            if (tables != null && tables.isEmpty()) {
+                throw new ForbiddenException("the list of activity requires the role reader, auditor or admin");
+            }
+        } else if (!caller.mayAudit() || !request.query().where().isBlank()) {
+            tables.forEach(caller::requireRead);
+        }
+        if (tables == null) {
+            guard.logRead("activity", null, KeyRange.all());
+        } else {
+            tables.forEach(table -> guard.logRead("activity", table, KeyRange.all()));
+        }
+        return moment.activity(
+                new ActivityRequest(
+                        request.from(), request.to(), request.query().within(tables, readable), request.cursor()),
+                named.and(id -> mayName(caller, id)));
     }
 }

@@ -297,6 +297,15 @@ class OpenApiAnswersTest {
         ask("erase").body("{\"key\":\"invoice-17\",\"reason\":\"\"}").expect(409);
         ask("erasures").expect(200);
         ask("diff").with("table", "customers").expect(200);
+        Answer newest = ask("activity").with("limit", 1).expect(200);
+        ask("activity")
+                .with("cursor", newest.field("cursor"))
+                .with("where", "total > 0")
+                .expect(200);
+        ask("activity").with("cursor", "x").expect(400);
+        ask("activity").with("kind", "expired").expect(400);
+        ask("activity").with("table", "_credentials").expect(400);
+        ask("activity").with("from", 1_000_000).expect(404);
         ask("get").with("key", "customer-7").with("table", "customers").expect(410);
         ask("history").with("key", "customer-7").with("table", "customers").expect(200);
         ask("scan").with("table", "customers").expect(200);

@@ -254,6 +254,23 @@ public final class DiffExecution {
         }
     }
 
+    /** A revision with its block, its author and its erasure. */
+    static RecordChange.Value value(
+            LedgerState state, BlockInfoCache blocks, long sequence, IndexValue stored, byte @Nullable [] value)
+            throws IOException {
+        long erasure = value == null && stored.isSalted() ? state.erasedBy(sequence, state.entries() - 1) : -1;
+        BlockInfo block = blocks.of(sequence);
+        return new RecordChange.Value(
+                sequence,
+                block.height(),
+                block.timestamp(),
+                blocks.author(sequence),
+                stored.expiresAt(),
+                erasure,
+                stored.valueLength(),
+                value);
+    }
+
     private final class IndexedRevision implements ChangeBuilder.LazyRevision {
         final byte[] key;
         final long sequence;
@@ -307,17 +324,7 @@ public final class DiffExecution {
         public RecordChange.Value value() throws IOException {
             int length = stored.valueLength();
             byte[] value = query.output() == DiffQuery.Content.VALUES && length <= VALUE_BYTES_MAX ? read() : null;
-            long erasure = value == null && stored.isSalted() ? state.erasedBy(sequence, state.entries() - 1) : -1;
-            BlockInfo block = blocks.of(sequence);
-            return new RecordChange.Value(
-                    sequence,
-                    block.height(),
-                    block.timestamp(),
-                    blocks.author(sequence),
-                    expiresAt(),
-                    erasure,
-                    length,
-                    value);
+            return DiffExecution.value(state, blocks, sequence, stored, value);
         }
     }
 }

@@ -71,7 +71,7 @@ public final class ReadView {
     }
 
     /** Throws if the answer may be after the damage of the ledger. */
-    void checkComplete() throws CorruptionException {
+    public void checkComplete() throws CorruptionException {
         CorruptionException behind = missing;
         if (behind != null) {
             throw LedgerState.unreadable(behind);

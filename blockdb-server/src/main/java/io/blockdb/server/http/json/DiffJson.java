@@ -1,20 +1,24 @@
 package io.blockdb.server.http.json;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
 import io.blockdb.db.FieldChange;
 import io.blockdb.db.RecordChange;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.DiffResult;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a page of changes as a stream. */
-public record DiffJson(JsonGenerator json, DiffQuery query, DiffResult result, JsonByteEncoding encoding) {
+/** Writes a page of changes or of activity as a stream. */
+public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEncoding encoding) {
     /** Writes the fields that concern the whole page. */
-    public void head() throws IOException {
+    public void head(DiffQuery query, DiffResult result) throws IOException {
         json.writeStringField("table", query.table().toString());
         moment("from", result.from());
         moment("to", result.to());
@@ -65,6 +69,34 @@ public record DiffJson(JsonGenerator json, DiffQuery query, DiffResult result, J
     /** Writes a record of a ledger. */
     public void change(RecordChange change, String ledger) throws IOException {
         json.writeStartObject();
+        changeFields(change, ledger);
+        json.writeEndObject();
+    }
+
+    /** Writes all fields of a page of activity. */
+    public void activity(ActivityQuery query, ActivityResult result) throws IOException {
+        ActivityPage page = result.page();
+        json.writeArrayFieldStart("entries");
+        for (ActivityPage.Row row : page.rows()) {
+            json.writeStartObject();
+            json.writeStringField("table", row.table().toString());
+            origin(row.sequence(), row.event().timestamp(), row.event().author());
+            changeFields(row.change(), row.ledger());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeNumberField("examined", page.examined());
+        json.writeNumberField("remaining", page.remaining());
+        json.writeObjectField("reached", result.cursor() == null ? null : page.reached());
+        if (!query.where().isBlank()) {
+            json.writeNumberField("compared", page.gaps().compared());
+            SearchResultJson.gaps(json, page.gaps().gaps());
+        }
+        json.writeBooleanField("proved_complete", false);
+        json.writeStringField("cursor", result.cursor());
+    }
+
+    private void changeFields(RecordChange change, String ledger) throws IOException {
         EntryJson.key(json, change.key(), encoding);
         json.writeStringField("ledger_id", ledger);
         json.writeStringField("kind", change.kind().toString());
@@ -84,7 +116,6 @@ public record DiffJson(JsonGenerator json, DiffQuery query, DiffResult result, J
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeEndObject();
     }
 
     private void value(String name, RecordChange.@Nullable Value value) throws IOException {
@@ -114,8 +145,8 @@ public record DiffJson(JsonGenerator json, DiffQuery query, DiffResult result, J
         json.writeNumberField("sequence_number", sequence);
         json.writeNumberField("timestamp", timestamp);
         json.writeStringField("author", author);
-        if (result.names().containsKey(author)) {
-            json.writeStringField("author_name", result.names().get(author));
+        if (names.containsKey(author)) {
+            json.writeStringField("author_name", names.get(author));
         }
     }
 

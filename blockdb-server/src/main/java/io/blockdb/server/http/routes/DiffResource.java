@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.RecordChange;
 import io.blockdb.server.http.HttpArguments;
@@ -10,6 +11,8 @@ import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.DiffJson;
 import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DiffCursor;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.ReadPoint;
@@ -21,13 +24,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists what has changed between two moments, in pages.
+ * Lists what has changed between two moments, in pages: the records of one table, or the entries of all.
  *
  * <p>Threading: any thread.
  */
 record DiffResource(LedgerResolver targets, SnapshotRead reading) {
     List<Route> routes() {
-        return List.of(new Route(HandlerType.GET, "/api/v1/diff", RouteAccess.READ, targets.all(this::diff)));
+        return List.of(
+                new Route(HandlerType.GET, "/api/v1/diff", RouteAccess.READ, targets.all(this::diff)),
+                new Route(HandlerType.GET, "/api/v1/activity", RouteAccess.READ, targets.all(this::activity)));
+    }
+
+    private void activity(Context ctx, LedgerTarget target) throws IOException {
+        DiffQuery filter = query(ctx);
+        ActivityRequest request = new ActivityRequest(
+                ctx.queryParam("from") == null ? null : SnapshotRead.point(ctx, "from", target, false),
+                SnapshotRead.point(ctx, "to", target, false),
+                ActivityQuery.of(ctx.queryParam("table") == null ? null : filter.table(), filter),
+                ctx.queryParam("cursor"));
+        reading.at(ctx, target, SnapshotRead.current(ctx), now -> {
+            RequestMemory.of(ctx).awaitTurn();
+            ActivityResult result = now.activity(request, id -> true);
+            HttpReplies.large(
+                    ctx,
+                    json -> new DiffJson(json, result.names(), HttpArguments.encoding(ctx))
+                            .activity(request.query(), result));
+        });
     }
 
     private void diff(Context ctx, LedgerTarget target) throws IOException {
@@ -76,8 +98,8 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
             RequestMemory.of(ctx).awaitTurn();
             DiffResult result = moment.diff(from, query);
             HttpReplies.large(ctx, json -> {
-                DiffJson out = new DiffJson(json, query, result, HttpArguments.encoding(ctx));
-                out.head();
+                DiffJson out = new DiffJson(json, result.names(), HttpArguments.encoding(ctx));
+                out.head(query, result);
                 json.writeArrayFieldStart("changes");
                 for (RecordChange change : result.page().changes()) {
                     out.change(change, ledgers.get(target.store().shardOf(query.table(), change.key())));

@@ -1,0 +1,152 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.TimeText;
+import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.output.Output;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.db.FieldChange;
+import io.blockdb.db.RecordChange;
+import io.blockdb.db.RecordChange.Event;
+import io.blockdb.db.RecordChange.Kind;
+import io.blockdb.db.RecordChange.Value;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows one change: as lines for people, or as the cells of a row.
+ *
+ * @param lengthMax the list leaves out longer values
+ */
+record ChangeFormat(CliSession session, boolean showsValues, int lengthMax) {
+    static Optional<Value> known(RecordChange change, long sequence) {
+        return change.values().stream()
+                .filter(value -> value.sequence() == sequence)
+                .findAny();
+    }
+
+    byte @Nullable [] bytes(@Nullable Value value) {
+        return value != null && showsValues ? value.bytes() : null;
+    }
+
+    String state(@Nullable Value value) {
+        if (value == null) {
+            return "absent";
+        }
+        if (value.erasureSequence() >= 0) {
+            return "erased";
+        }
+        return value.bytes() != null || !showsValues ? "present" : value.length() > lengthMax ? "too long" : "withheld";
+    }
+
+    @Nullable
+    Object fields(RecordChange change, OutputFormat format) {
+        List<FieldChange> fields = showsValues ? change.fields() : null;
+        if (fields == null) {
+            return null;
+        }
+        return format == OutputFormat.CSV
+                ? fields.stream().map(FieldChange::field).collect(Collectors.joining(", "))
+                : fields.stream()
+                        .map(field -> object("field", field.field(), "before", field.before(), "after", field.after()))
+                        .toList();
+    }
+
+    static Map<String, @Nullable Object> object(@Nullable Object... namesAndValues) {
+        Map<String, @Nullable Object> object = new LinkedHashMap<>();
+        for (int i = 0; i < namesAndValues.length; i += 2) {
+            object.put(String.valueOf(namesAndValues[i]), namesAndValues[i + 1]);
+        }
+        return object;
+    }
+
+    static String sentence(Event event, Map<String, String> names) {
+        String id = event.author();
+        String author = Author.parse(id).describe(names.get(id));
+        return event.kind() + " " + TimeText.of(event.timestamp()) + (id.isEmpty() ? "" : " by " + author) + ", entry "
+                + event.sequence();
+    }
+
+    /** Prints a heading, and each step with lines that begin with - and +. */
+    void print(String heading, RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> others)
+            throws IOException {
+        Output out = session.out();
+        out.line(session.style().strong(heading));
+        Value current = change.before();
+        long earlier = change.eventCount() - change.events().size();
+        if (earlier > 0) {
+            out.line("@@ " + CountFormat.format(earlier, "earlier event") + ", which 'history' shows");
+            lines("", showsValues ? text(current) : null, null);
+            current = null;
+        }
+        for (Event event : change.events()) {
+            out.line("@@ " + Text.printable(sentence(event, names)));
+            if (showsValues) {
+                current = step(
+                        event,
+                        current,
+                        () -> known(change, event.sequence()).orElseGet(() -> others.apply(event.sequence())));
+            }
+        }
+        out.line("");
+    }
+
+    /** Prints what an event has done, and returns the value after it. An unknown value is null, so the next one is shown whole. */
+    private @Nullable Value step(Event event, @Nullable Value before, Supplier<@Nullable Value> written)
+            throws IOException {
+        if (event.kind() == Kind.ERASED) {
+            session.out().line(" (erased)");
+            return before;
+        }
+        boolean writes = event.kind() == Kind.ADDED || event.kind() == Kind.CHANGED;
+        Value after = writes ? written.get() : null;
+        compare(before, after);
+        if (writes && after == null) {
+            lines("", null, "(not shown: see 'history')");
+        }
+        return after;
+    }
+
+    private void compare(@Nullable Value before, @Nullable Value after) throws IOException {
+        List<FieldChange> fields = FieldChange.between(bytes(before), bytes(after));
+        if (before != null && after != null && before.bytes() != null && Arrays.equals(before.bytes(), after.bytes())) {
+            session.out().line(" " + text(after));
+        } else if (fields == null || fields.isEmpty()) {
+            lines("", text(before), text(after));
+        } else {
+            for (FieldChange field : fields) {
+                lines(field.field() + ": ", field.before(), field.after());
+            }
+        }
+        if (before != null && after != null && before.expiresAt() != after.expiresAt()) {
+            lines("", expiry(before), expiry(after));
+        }
+    }
+
+    private static String expiry(Value value) {
+        return value.expiresAt() == 0 ? "(never expires)" : "(expires " + TimeText.of(value.expiresAt()) + ")";
+    }
+
+    private @Nullable String text(@Nullable Value value) {
+        return value == null ? null : value.bytes() == null ? "(" + state(value) + ")" : Text.shown(value.bytes());
+    }
+
+    private void lines(String label, @Nullable String before, @Nullable String after) throws IOException {
+        if (before != null) {
+            session.out().line(session.style().bad("-" + Text.printable(label + before)));
+        }
+        if (after != null) {
+            session.out().line(session.style().good("+" + Text.printable(label + after)));
+        }
+    }
+}

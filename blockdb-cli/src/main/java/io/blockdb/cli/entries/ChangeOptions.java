@@ -1,0 +1,77 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.Query;
+import io.blockdb.db.RecordChange;
+import io.blockdb.text.UsageException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that choose the changes of {@code diff} and {@code log}, and what is shown of them. */
+final class ChangeOptions {
+    @Option(
+            names = "--kind",
+            paramLabel = "KIND",
+            split = ",",
+            description = "Only what was added, changed, deleted or erased; for diff also expired.")
+    private List<String> kinds = new ArrayList<>();
+
+    @Option(
+            names = "--author",
+            paramLabel = "NAME",
+            description = "Only what this principal or end user did: a name, an id, or PRINCIPAL/USER.")
+    private @Nullable String author;
+
+    @Option(
+            names = "--where",
+            paramLabel = "CONDITIONS",
+            description = "Only changes from or to such a value, as for 'find'.")
+    private String where = "";
+
+    @Option(names = "--keys-only", description = "Leave the values out.")
+    private boolean keysOnly;
+
+    @Option(
+            names = "--fields",
+            paramLabel = "FIELDS",
+            description = "In CSV, give each of these fields a column before and after; '*' means all.")
+    private @Nullable String fields;
+
+    DiffQuery query(TableName table) {
+        DiffQuery query = DiffQuery.of(table)
+                .only(kinds.stream()
+                        .map(kind -> parse("--kind", kind, RecordChange.Kind::parse))
+                        .toArray(RecordChange.Kind[]::new));
+        query = author == null ? query : parse("--author", author, query::by);
+        query = parse("--where", where, query::where);
+        return keysOnly ? query.keysOnly() : query;
+    }
+
+    /** The fields that get columns: empty for all, and null without the option. */
+    @Nullable
+    List<String> fields(OutputFormat format, DiffQuery query) {
+        if (fields == null) {
+            return null;
+        }
+        if (format != OutputFormat.CSV || query.output() != DiffQuery.Content.VALUES) {
+            throw new UsageException(
+                    "--fields needs a list of values in CSV: use --output csv or --for-spreadsheet, without --keys-only, --count or --sum");
+        }
+        return fields.equals("*")
+                ? List.of()
+                : parse("--fields", fields, Query.of(query.table())::fields).columns();
+    }
+
+    static <T> T parse(String option, String text, Function<String, T> parser) {
+        try {
+            return parser.apply(text);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(option + ": " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.PeriodOptions;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.ProgressBar;
+import io.blockdb.client.AsOf;
+import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.Hits;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
+import io.blockdb.service.Moment;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code log}: prints the writes, deletes and erasures of all tables, the newest first. */
+@Command(
+        name = "log",
+        description = "Print who did what in all tables, the newest first.",
+        footer = {
+            "",
+            "A moment is the height of a block, a time, or the end of a date in UTC. Nothing proves that the",
+            "list is complete. 'history' shows more of a record, and 'receipt --sequence' proves an entry.",
+            "Exit code 1: --where met a value of another type, or a field that no value has.",
+            "",
+            "Examples:",
+            "  blockdb-cli log --author ann --from 2026-12-13 --to 2026-12-20",
+            "  blockdb-cli log --from 2026-03-31 --where 'date starts with \"2026-03\"' --for-spreadsheet",
+            "  blockdb-cli log --table payments --kind deleted,erased"
+        })
+public final class LogCommand extends BaseCommand {
+    private static final int LIMIT_FOR_PEOPLE = 50;
+
+    @Option(
+            names = {"-t", "--table"},
+            paramLabel = TableOption.LABEL,
+            description = "Only this table; default: all that you may see.")
+    private @Nullable String table;
+
+    @Mixin
+    private PeriodOptions period;
+
+    @Mixin
+    private ChangeOptions changes;
+
+    @Option(
+            names = "--limit",
+            paramLabel = "N",
+            description = "Stop after N entries; default: 50, and no limit for JSON and CSV.")
+    private @Nullable Long limit;
+
+    @Option(names = "--cursor", paramLabel = "CURSOR", description = "Continue where the same command has stopped.")
+    private @Nullable String cursor;
+
+    /** The cursor behind what was printed. Ctrl-C reads it in another thread. */
+    private volatile @Nullable String resume;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return List.of(OutputFormat.TABLE, OutputFormat.JSONL, OutputFormat.JSON, OutputFormat.CSV);
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if (limit != null && limit < 1) {
+            throw new UsageException("--limit must be at least 1, is " + limit);
+        }
+        TableName only = table == null ? null : TableNames.parse(table);
+        DiffQuery filter = changes.query(TableName.DEFAULT);
+        List<String> fields = Objects.requireNonNullElse(changes.fields(format(), filter), List.of());
+        Thread atExit = new Thread(this::printResume);
+        resume = null;
+        Runtime.getRuntime().addShutdownHook(atExit);
+        try {
+            ActivityQuery query = ActivityQuery.of(only, filter);
+            out().alsoUnproved("complete");
+            return database().reading(db -> list(db, only, query, new LogPrinter(session(), format(), query, fields)));
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        } finally {
+            Runtime.getRuntime().removeShutdownHook(atExit);
+            printResume();
+        }
+    }
+
+    private void printResume() {
+        String next = resume;
+        if (next != null) {
+            messages().note("older entries were not searched: to continue, repeat the command with --cursor " + next);
+        }
+    }
+
+    private int list(Database db, @Nullable TableName only, ActivityQuery query, LogPrinter printer)
+            throws IOException {
+        AsOf start = period.start(messages());
+        Moment now = db.now();
+        long wanted = limit != null ? limit : format() == OutputFormat.TABLE ? LIMIT_FOR_PEOPLE : Long.MAX_VALUE;
+        long found = 0;
+        long examined = 0;
+        DiffTotals gaps = DiffTotals.NONE;
+        String next = cursor;
+        try (ProgressBar progress = new ProgressBar(session(), "Searching", true)) {
+            do {
+                ActivityQuery rest = query.limit((int) Math.min(query.limit(), wanted - found));
+                ActivityResult result = now.activity(
+                        new ActivityRequest(
+                                start == null ? null : start.point(),
+                                period.end().point(),
+                                rest,
+                                next),
+                        id -> true);
+                ActivityPage page = result.page();
+                for (ActivityPage.Row row : page.rows()) {
+                    progress.clear();
+                    printer.add(row, result.names());
+                }
+                next = result.cursor();
+                if (printer.flush()) {
+                    resume = next;
+                }
+                found += page.rows().size();
+                examined += page.examined();
+                gaps = gaps.plus(page.gaps());
+                progress.showWithTimeLeft(examined, examined + page.remaining(), CountFormat.format(found) + " found");
+            } while (next != null && found < wanted);
+        }
+        if (found == 0 && only != null) {
+            UnknownTable.refuse(db, only);
+        }
+        printer.end();
+        resume = next;
+        summarize(query, found, gaps, db.spansShards() ? "up to " : "");
+        return DiffCommand.exitCode(gaps);
+    }
+
+    private void summarize(ActivityQuery query, long found, DiffTotals gaps, String precision) {
+        for (Hits.Gap gap : gaps.gaps()) {
+            GapWarnings.warn(
+                    messages(),
+                    gap,
+                    gap.unknown() ? "value that was read" : null,
+                    count -> precision + CountFormat.format(count, "value"));
+        }
+        if (found == 0 && cursor == null && !query.authors().isEmpty()) {
+            messages()
+                    .warning(
+                            "no such entry has the author '" + query.authors().get(0)
+                                    + "': check the spelling and the case. Only auditors and admins can name another principal; others give its id");
+        }
+        messages()
+                .note("found " + CountFormat.format(found, "entry")
+                        + " in the tables that you may see; nothing proves that the list is complete");
+    }
+}

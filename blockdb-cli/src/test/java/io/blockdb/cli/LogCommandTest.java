@@ -1,0 +1,167 @@
+package io.blockdb.cli;
+
+import static io.blockdb.cli.AuditTest.assertSays;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What an auditor asks across tables, and takes away: {@code log}, CSV with fields, and the evidence of a period. */
+class LogCommandTest {
+    private static final TableName BOOKS = TableName.of("books");
+    private CliHarness cli;
+
+    @TempDir
+    Path temp;
+
+    private static byte[] bytes(String text) {
+        return text.replace('\'', '"').getBytes(UTF_8);
+    }
+
+    @BeforeEach
+    void write() throws IOException {
+        cli = new CliHarness(temp.resolve("db")).set("HOME", temp.toString());
+        AtomicReference<Instant> clock = new AtomicReference<>(Instant.parse("2025-03-30T10:00:00Z"));
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults().withClock(clock::get))) {
+            db.createTable(BOOKS, TablePolicy.VERSIONED, true);
+            db.write(new WriteBatch()
+                    .put(BOOKS, bytes("02/a"), bytes("{'n':7}"))
+                    .put(BOOKS, bytes("03/a"), bytes("{'n':7}"))
+                    .put(BOOKS, bytes("03/ä"), bytes("{'n':1.50,'to':{'name':'Zoë, B'}}")));
+            clock.set(Instant.parse("2025-04-02T10:00:00Z"));
+            db.write(new WriteBatch()
+                    .onBehalfOf("ann", "T-1")
+                    .put(BOOKS, bytes("03/ä"), bytes("{'n':-2,'to':{'name':'Zoë, B'}}"))
+                    .put(bytes("note"), bytes("plain")));
+            clock.set(Instant.parse("2025-04-03T10:00:00Z"));
+            db.write(new WriteBatch().author("bob").put(BOOKS, bytes("03/ö"), bytes("{'n':'=1+1','tags':[true]}")));
+        }
+    }
+
+    private CliHarness.Result run(int exit, String line, String... more) {
+        CliHarness.Result result = cli.run(
+                Stream.concat(Stream.of(line.split(" ", -1)), Stream.of(more)).toArray(String[]::new));
+        assertEquals(exit, result.exit(), line + ": " + result.err());
+        return result;
+    }
+
+    private static void assertSays(String part, CliHarness.Result result) {
+        assertTrue(result.err().contains(part), result.err());
+    }
+
+    @Test
+    void listsWhatAnEndUserDidInAllTables() {
+        CliHarness.Result found = run(0, "log --author ann --from 2020-01-01 --to 2200-01-01");
+        assertEquals("""
+                default note
+                @@ added 2025-04-02T10:00:00Z by ann, through an unnamed program, reference T-1, entry 7
+                +plain
+
+                books 03/ä
+                @@ changed 2025-04-02T10:00:00Z by ann, through an unnamed program, reference T-1, entry 6
+                -n: 1.50
+                +n: -2
+
+                """, found.out());
+        assertSays("nothing proves that the list is complete", found);
+    }
+
+    @Test
+    void anEmptyListSaysWhatMayBeWrong() {
+        assertSays("check the spelling", run(0, "log --author Ann"));
+        assertSays("give the day before", run(0, "log --from 2025-04-02 --to 2025-04-02"));
+        assertSays("has the field m", run(1, "log --where m=1"));
+        assertSays("did you mean 'books'", run(3, "log -t boks"));
+        assertSays("ends before it begins", run(2, "log --from 2025-06-02 --to 2025-06-01"));
+        assertSays("use diff", run(2, "log --kind expired"));
+    }
+
+    @Test
+    void continuesWhereItHasStopped() {
+        String all = run(0, "log").out();
+        CliHarness.Result first = run(0, "log --limit 2");
+        run(0, "put later 1");
+        CliHarness.Result rest =
+                run(0, "log --cursor " + first.err().split("--cursor ", -1)[1].strip());
+        assertEquals(all, first.out() + rest.out());
+        assertFalse(rest.err().contains("--cursor"), rest.err());
+    }
+
+    @Test
+    void eachFieldHasAColumnBeforeAndAfter() {
+        for (String mode : List.of("", " --verified")) {
+            assertEquals(
+                    """
+                    \ufeffkey,kind,time,author,end_user,reference,event_count,before_state,after_state,before(n),after(n),\
+                    before(tags),after(tags),before(to.name),after(to.name),before,after,encoding\r
+                    03/ä,changed,2025-04-02T10:00:00Z,,ann,T-1,1,present,present,1.50,-2,,,"Zoë, B","Zoë, B",,,text\r
+                    03/ö,added,2025-04-03T10:00:00Z,bob,,,1,absent,present,,'=1+1,,[true],,,,,text\r
+                    """,
+                    run(0, "diff -t books --from 2025-03-31 --fields * --for-spreadsheet" + mode)
+                            .out());
+        }
+        CliHarness.Result named = run(0, "log --author ann -o csv --fields n,m");
+        assertTrue(
+                named.out().matches("table,.*\ndefault,.*,present,,,,,,plain,text\nbooks,.*,1.50,-2,,,,,text\n"),
+                named.out());
+        assertSays("the columns of m are empty", named);
+        assertSays("--output csv", run(2, "diff --fields n"));
+    }
+
+    @Test
+    void aStarSearchesAllFieldsButNoNames() {
+        Map.of(
+                        "* contains 'ZOË'",
+                        1,
+                        "* contains '7'",
+                        2,
+                        "* contains 'true'",
+                        1,
+                        "* contains 'name'",
+                        0,
+                        "* not contains '7'",
+                        2,
+                        "* contains 'b' and n < 0",
+                        1)
+                .forEach((where, count) -> assertEquals(
+                        count + "\n",
+                        run(0, "find books --count --where", where).out(),
+                        where));
+        assertSays("'contains' after *", run(2, "find books --where *=1"));
+        assertSays("a rule must name its fields", run(2, "table alter books --require", "* contains 'a'"));
+    }
+
+    @Test
+    void evidenceOfAPeriodAsksBeforeItCoversOtherRecords() {
+        Path file = temp.resolve("late.html");
+        assertSays("no file was written", run(1, "evidence -t books --from 2025-04-03 --output", file.toString()));
+        assertSays(
+                "would also show 1 other record",
+                run(2, "evidence -t books --from 2025-03-31 --output", file.toString()));
+        assertFalse(Files.exists(file));
+        assertSays(
+                "2 entries of key '03/ä'",
+                run(0, "evidence -t books --from 2025-03-31 --to 2025-04-02 --output", file.toString()));
+        assertSays(
+                "3 records with the prefix '03/'",
+                run(0, "evidence -t books --from 2025-03-31 --yes --output", file.toString()));
+        run(0, "check", file.toString(), "--key", run(0, "key").out().strip());
+    }
+}

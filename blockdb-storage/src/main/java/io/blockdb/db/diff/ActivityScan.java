@@ -1,0 +1,182 @@
+package io.blockdb.db.diff;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.IndexHit;
+import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
+import io.blockdb.db.ChangeFilter;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.RecordChange;
+import io.blockdb.db.RecordChange.Kind;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.state.BlockInfoCache;
+import io.blockdb.db.state.ReadView;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.BlockHeader;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one ledger backwards for a page of activity. The blocks tell tables, authors and times. Only for an entry that passes
+ * these filters does it ask the index for the values.
+ *
+ * <p>Threading: one thread; used once.
+ */
+public final class ActivityScan {
+    /** Work is measured in entries that are passed over. This much takes a fraction of a second. */
+    private static final long WORK_MAX = 400_000;
+
+    private static final int WORK_OF_LOOKUP = 16;
+    private static final int BYTES_OF_WORK = 128;
+
+    private final ReadView view;
+    private final BlockInfoCache blocks;
+    private final ActivityQuery query;
+    private final ChangeFilter conditions;
+    private final List<ActivityPage.Row> rows = new ArrayList<>();
+    private long work;
+    private long bytes;
+
+    /** The last author that was not wanted. The entries of a batch share theirs. */
+    private @Nullable String unwanted;
+
+    /**
+     * One end of a period, for all tables.
+     *
+     * @param entries the first sequence that comes after it
+     * @param late the tables to which a transaction over shards writes after the cut of its commit
+     */
+    public record Bound(long entries, Map<TableName, DiffBound> late) {
+        private boolean has(long sequence, EntryLeaf leaf) {
+            DiffBound own = late.isEmpty() ? null : late.get(leaf.table());
+            return sequence < (own == null ? entries : own.entriesOf(leaf.key()));
+        }
+    }
+
+    private record Indexed(TableName table, byte[] key, long sequence, IndexValue stored) {}
+
+    public ActivityScan(ReadView view, BlockInfoCache blocks, ActivityQuery query) {
+        this.view = view.announcing(length -> {});
+        this.blocks = blocks;
+        this.query = query;
+        this.conditions = new ChangeFilter(DiffQuery.of(TableName.DEFAULT).where(query.where()), done -> work += done);
+    }
+
+    /** @param remaining only so many of the oldest entries of the period are left to read */
+    public ActivityPage run(Bound from, Bound to, long remaining) throws IOException {
+        view.checkComplete();
+        long last = to.late.values().stream().mapToLong(DiffBound::end).reduce(to.entries, Math::max);
+        long end = from.entries + Math.min(remaining, last - from.entries);
+        Deque<LedgerBlock> bodies = new ArrayDeque<>();
+        long sequence = end;
+        long reached = 0;
+        while (sequence > from.entries
+                && rows.size() < query.limit()
+                && bytes < ActivityPage.BYTES_MAX
+                && work < WORK_MAX) {
+            sequence--;
+            if (bodies.isEmpty()) {
+                bodies.addAll(view.state().ledger().bodiesUpTo(sequence));
+            }
+            LedgerBlock block = bodies.getLast();
+            int index = (int) (sequence - block.header().firstSequence());
+            EntryLeaf leaf = block.leaf(index);
+            reached = block.header().timestamp();
+            work++;
+            if (to.has(sequence, leaf) && !from.has(sequence, leaf) && isWanted(leaf.author())) {
+                examine(sequence, leaf, block.header());
+            }
+            if (index == 0) {
+                work += bodies.removeLast().array().length / BYTES_OF_WORK;
+            }
+        }
+        conditions.keepGaps();
+        return new ActivityPage(rows, end - sequence, sequence - from.entries, reached, conditions.gaps());
+    }
+
+    private boolean isWanted(String author) {
+        boolean wanted = query.authors().isEmpty()
+                || (!author.equals(unwanted) && query.authors().stream().anyMatch(Author.parse(author)::matches));
+        unwanted = wanted ? unwanted : author;
+        return wanted;
+    }
+
+    private boolean isWanted(Kind kind) {
+        return query.kinds().isEmpty() || query.kinds().contains(kind);
+    }
+
+    private static boolean isAmong(@Nullable List<TableName> tables, TableName table) {
+        return !table.isSystem() && (tables == null || tables.contains(table));
+    }
+
+    private void examine(long sequence, EntryLeaf leaf, BlockHeader block) throws IOException {
+        TableName table = leaf.table();
+        byte[] key = leaf.key();
+        long subject = sequence;
+        Kind kind = leaf.kind() == EntryLeaf.KIND_DELETE ? Kind.DELETED : Kind.ADDED;
+        if (table.equals(SystemTables.ERASURES) && isWanted(Kind.ERASED)) {
+            work += WORK_OF_LOOKUP;
+            Map<String, String> erased = SystemTables.parse(Objects.requireNonNull(view.get(table, key)));
+            kind = Kind.ERASED;
+            subject = SystemTables.erasedSequence(key, 0, key.length);
+            table = TableName.of(erased.getOrDefault("table", ""));
+            key = Base64.getDecoder().decode(erased.getOrDefault("key", ""));
+        }
+        boolean isPut = kind == Kind.ADDED;
+        if (!isAmong(query.tables(), table) || !(isWanted(kind) || (isPut && isWanted(Kind.CHANGED)))) {
+            return;
+        }
+        Indexed base = newest(table, key, kind == Kind.ERASED ? subject + 1 : sequence);
+        Indexed before = isPut && base != null && base.stored.hides(block.timestamp()) ? null : base;
+        Indexed after = isPut ? newest(table, key, sequence + 1) : null;
+        kind = isPut && before != null ? Kind.CHANGED : kind;
+        if (isWanted(kind) && (query.where().isBlank() || matches(after) || matches(before))) {
+            RecordChange.Event event = new RecordChange.Event(kind, subject, block.timestamp(), leaf.author());
+            RecordChange change = new RecordChange(
+                    key, kind, value(before), value(after), null, List.of(event), 1, base == null ? -1 : base.sequence);
+            ActivityPage.Row row = new ActivityPage.Row(block.ledgerId().toString(), sequence, table, change);
+            rows.add(row);
+            bytes += row.size();
+        }
+    }
+
+    /** The newest revision of a key among the first entries of the ledger. */
+    private @Nullable Indexed newest(TableName table, byte[] key, long entries) throws IOException {
+        work += WORK_OF_LOOKUP;
+        IndexHit hit = view.at(entries, 0).newest(table, key);
+        return hit == null ? null : new Indexed(table, key, hit.sequence(), IndexValue.decode(hit));
+    }
+
+    private boolean matches(@Nullable Indexed revision) throws IOException {
+        return revision != null && conditions.matches(revision.key, read(revision));
+    }
+
+    /** Null if the value was erased, or may not be read. */
+    private byte @Nullable [] read(Indexed revision) throws IOException {
+        if (!isAmong(query.readable(), revision.table)) {
+            return null;
+        }
+        work += WORK_OF_LOOKUP + revision.stored.valueLength() / BYTES_OF_WORK;
+        return view.revision(revision.table, revision.key, revision.sequence, revision.stored)
+                .value();
+    }
+
+    private RecordChange.@Nullable Value value(@Nullable Indexed revision) throws IOException {
+        if (revision == null) {
+            return null;
+        }
+        boolean shown = !query.keysOnly() && revision.stored.valueLength() <= ActivityQuery.VALUE_BYTES_MAX;
+        return DiffExecution.value(
+                view.state(), blocks, revision.sequence, revision.stored, shown ? read(revision) : null);
+    }
+}

@@ -1,0 +1,153 @@
+package io.blockdb.service;
+
+import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
+import io.blockdb.db.DiffTotals;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Merges the activity of one or more ledgers by time. At the same time, the lower shard comes first.
+ *
+ * @param first the first ledger, which knows the names of the authors
+ * @param present the moment that is asked
+ * @param ledgers the way to all ledgers
+ */
+public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
+    private static final int SHARE_MIN = 8;
+
+    /** The ledgers of a database. */
+    public interface Ledgers {
+        /** The cut of a past moment. A time before the first block gives that block, which has no entry of a client. */
+        Cut cutOf(ReadPoint at) throws IOException;
+
+        /** A page of each ledger, which has so many entries left to read. */
+        List<Part> pages(Cut from, Cut to, ActivityQuery query, List<Long> remaining) throws IOException;
+    }
+
+    /**
+     * The page of one ledger. Members send this record to each other.
+     *
+     * @param start the first sequence of the period
+     * @param page its entries
+     */
+    public record Part(long start, ActivityPage page) {}
+
+    private record Position(Cut from, Cut to, List<Long> remaining) {}
+
+    /** As {@link Moment#activity}. */
+    public ActivityResult read(ActivityRequest request, Predicate<String> named) throws IOException {
+        ActivityQuery query = request.query();
+        String owner = LocalStore.ledgerOf(first.database());
+        Position at = request.cursor() == null ? begin(request) : parse(request.cursor(), owner);
+        ActivityQuery share = query.by(AuthorNames.withIds(query.authors(), first, named))
+                .limit(Math.min(query.limit(), SHARE_MIN + 2 * query.limit() / at.remaining.size()));
+        List<Source> sources = ledgers.pages(at.from, at.to, share, at.remaining).stream()
+                .map(Source::new)
+                .toList();
+        ActivityPage page = merge(sources, query.limit());
+        String remaining = sources.stream()
+                .map(source -> Long.toString(source.remaining()))
+                .collect(Collectors.joining("."));
+        return new ActivityResult(
+                page,
+                AuthorNames.of(
+                        page.rows().stream().map(ActivityPage.Row::change).toList(), first, named),
+                page.remaining() == 0 ? null : owner + "_" + at.from + "_" + at.to + "_" + remaining);
+    }
+
+    private Position begin(ActivityRequest request) throws IOException {
+        ReadPoint start = Objects.requireNonNullElse(request.from(), ReadPoint.NOW.time(0));
+        Cut from = cutOf(start);
+        Cut to = cutOf(request.to());
+        Long end = request.to().micros();
+        if (request.from() != null && start.micros() != null && end != null && start.micros() > end) {
+            throw reversed();
+        }
+        return checked(from, to, Collections.nCopies(to.heights().size(), Long.MAX_VALUE));
+    }
+
+    private Cut cutOf(ReadPoint at) throws IOException {
+        return at.cut() == null && (at.micros() == null || at.micros() >= present.time())
+                ? present.cut()
+                : ledgers.cutOf(at);
+    }
+
+    private Position parse(String cursor, String owner) {
+        String[] parts = cursor.split("_", -1);
+        List<Cut> numbers = Stream.of(parts)
+                .skip(1)
+                .flatMap(part -> Stream.ofNullable(
+                        Cut.parse(part, present.cut().heights().size())))
+                .toList();
+        if (parts.length != 4 || numbers.size() != 3 || !parts[0].equals(owner)) {
+            throw new IllegalArgumentException(
+                    "this cursor was not issued for the activity of this database: start again without a cursor");
+        }
+        return checked(numbers.get(0), numbers.get(1), numbers.get(2).heights());
+    }
+
+    private static Position checked(Cut from, Cut to, List<Long> remaining) {
+        if (IntStream.range(0, remaining.size()).anyMatch(shard -> from.height(shard) > to.height(shard))) {
+            throw reversed();
+        }
+        return new Position(from, to, remaining);
+    }
+
+    private static IllegalArgumentException reversed() {
+        return new IllegalArgumentException("the period ends before it begins: 'from' must be the earlier moment");
+    }
+
+    /** Stops where the next row might be one that a ledger has yet to read. */
+    private static ActivityPage merge(List<Source> sources, int limit) {
+        List<ActivityPage.Row> rows = new ArrayList<>();
+        Source next = latest(sources);
+        for (long bytes = 0;
+                !next.rows.isEmpty() && rows.size() < limit && bytes < ActivityPage.BYTES_MAX;
+                next = latest(sources)) {
+            bytes += next.rows.element().size();
+            rows.add(next.rows.remove());
+        }
+        long before = sources.stream()
+                .mapToLong(source -> source.page.examined() + source.page.remaining())
+                .sum();
+        long remaining = sources.stream().mapToLong(Source::remaining).sum();
+        return new ActivityPage(
+                rows,
+                before - remaining,
+                remaining,
+                next.time(),
+                sources.stream().map(source -> source.page.gaps()).reduce(DiffTotals.NONE, DiffTotals::plus));
+    }
+
+    private static Source latest(List<Source> sources) {
+        return sources.stream()
+                .reduce((one, other) -> other.time() > one.time() ? other : one)
+                .orElseThrow();
+    }
+
+    /** The page of a ledger, and those of its rows that are not merged yet. */
+    private record Source(long start, ActivityPage page, Deque<ActivityPage.Row> rows) {
+        Source(Part part) {
+            this(part.start, part.page, new ArrayDeque<>(part.page.rows()));
+        }
+
+        long remaining() {
+            return rows.isEmpty() ? page.remaining() : rows.element().sequence() + 1 - start;
+        }
+
+        /** The latest time that its next row can have; -1 if there is none. */
+        long time() {
+            return !rows.isEmpty() ? rows.element().event().timestamp() : page.remaining() > 0 ? page.reached() : -1;
+        }
+    }
+}

@@ -48,6 +48,8 @@ public final class DemoServers implements AutoCloseable {
     public DemoServers(Cancellation cancellation) throws IOException {
         this.cancellation = cancellation;
         this.directory = Files.createTempDirectory("blockdb-demo-");
+        // Unless Chronicle finds this in a server's working directory, it leaves one among the temporary files.
+        Files.createDirectory(directory.resolve("target"));
         Runtime.getRuntime().addShutdownHook(atExit);
     }
 

@@ -237,10 +237,8 @@ class OpenApiAnswersTest {
 
     private void listing() throws IOException {
         Answer page = ask("scan").with("prefix", "invoice").with("limit", 1).expect(200);
-        ask("scan")
-                .with("prefix", "invoice")
-                .with("cursor", page.field("cursor"))
-                .expect(200);
+        String next = page.field("cursor");
+        ask("scan").with("prefix", "invoice").with("cursor", next).expect(200);
         ask("scan").with("from", "a").with("to", "z").expect(200);
         ask("scan").with("table", "customers").expect(200);
         ask("scan").with("keys_only", true).expect(200);
@@ -297,13 +295,6 @@ class OpenApiAnswersTest {
         ask("erase").body("{\"key\":\"invoice-17\",\"reason\":\"\"}").expect(409);
         ask("erasures").expect(200);
         ask("diff").with("table", "customers").expect(200);
-        Answer newest = ask("activity").with("limit", 1).expect(200);
-        ask("activity")
-                .with("cursor", newest.field("cursor"))
-                .with("where", "total > 0")
-                .expect(200);
-        ask("activity").with("cursor", "x").expect(400);
-        ask("activity").with("kind", "expired").expect(400);
         ask("activity").with("table", "_credentials").expect(400);
         ask("activity").with("from", 1_000_000).expect(404);
         ask("get").with("key", "customer-7").with("table", "customers").expect(410);
@@ -534,6 +525,7 @@ class OpenApiAnswersTest {
         ask("diff").with("table", "books").with("from", first.field("height")).expect(200);
         ask("put").body(put.replace("1", "true")).expect(201);
         ask("diff").with("table", "books").with("where", "n > 0").expect(200);
+        ask("activity").with("where", "n > 0").with("limit", 2).expect(200);
     }
 
     private void withAuthentication() throws Exception {

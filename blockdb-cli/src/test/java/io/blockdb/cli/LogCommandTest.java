@@ -144,6 +144,7 @@ class LogCommandTest {
                         count + "\n",
                         run(0, "find books --count --where", where).out(),
                         where));
+        assertSays("no field to search in 1 value, such as 'note'", run(0, "log --where", "* contains 'plain'"));
         assertSays("'contains' after *", run(2, "find books --where *=1"));
         assertSays("a rule must name its fields", run(2, "table alter books --require", "* contains 'a'"));
     }

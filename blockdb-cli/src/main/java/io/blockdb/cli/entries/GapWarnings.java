@@ -97,6 +97,11 @@ final class GapWarnings {
      * @param counted words for a number of them
      */
     static void warn(ErrorOutput messages, Gap gap, @Nullable String none, LongFunction<String> counted) {
+        if (gap.field().equals("*")) {
+            messages.warning("* found no field to search in " + counted.apply(gap.missing()) + ", such as '" + gap.key()
+                    + "': it may be erased, withheld or no JSON object");
+            return;
+        }
         if (none != null) {
             messages.warning("no " + none + " has the field " + gap.field()
                     + (gap.nearest() == null ? "" : " (did you mean " + gap.nearest() + "?)"));

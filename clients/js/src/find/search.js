@@ -76,10 +76,20 @@ class GapCounter {
   }
 
   /**
+   * Whether the field has values, and all of them can be compared.
+   *
+   * @param {Row} row
+   */
+  #isComparable(row) {
+    const { length } = row.valuesIn(this.field).filter(({ encoded }) => !this.types || this.types.includes(encoded[0]));
+    return length > 0 && length === row.nodesIn(this.field).length;
+  }
+
+  /**
    * @param {Row} row
    * @param {boolean} usable
    */
-  count(row, usable = row.valuesIn(this.field).some(({ encoded }) => !this.types || this.types.includes(encoded[0]))) {
+  count(row, usable = this.#isComparable(row)) {
     if (!usable) {
       this.gap[row.nodesIn(this.field).length === 0 ? "missing" : "unreadable"]++;
     }

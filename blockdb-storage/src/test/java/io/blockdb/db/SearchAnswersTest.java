@@ -90,10 +90,10 @@ class SearchAnswersTest {
         put("{'a':'900.00'}", "{'b':1}", "{'a':'12,400.00'}", "{'a':null}", "{'a':{'x':1}}", "{'a':5", "{'a':['x',7]}");
 
         assertEquals(
-                List.of(new Gap("a:number", 3, 2, "k3", "\"12,400.00\"", false, null)),
+                List.of(new Gap("a:number", 3, 3, "k3", "\"12,400.00\"", false, null)),
                 search(ALL.where("a:number > 100")).gaps());
         assertEquals(
-                List.of(new Gap("a", 3, 3, "k1", "\"900.00\"", false, null)),
+                List.of(new Gap("a", 3, 4, "k1", "\"900.00\"", false, null)),
                 search(ALL.where("not a > 100")).gaps());
         assertEquals(
                 List.of(new Gap("b", 6, 0, "k1", null, false, null)),
@@ -101,6 +101,15 @@ class SearchAnswersTest {
         assertEquals(List.of(), search(ALL.fields("b")).gaps());
         assertEquals("[7 [907.00]]", groups(ALL.sum("a:number")));
         assertEquals(3, search(ALL.sum("a:number")).gaps().get(0).unreadable());
+    }
+
+    @Test
+    void aUsableElementDoesNotHideOneThatCannotBeCompared() throws IOException {
+        put("{'a':[{'n':5},{'n':'5000'}]}", "{'a':{'n':['5000',5]}}", "{'a':{'n':5,'n':{}}}", "{'a':{'n':[5,null]}}");
+
+        assertEquals(
+                List.of(new Gap("a.n", 0, 3, "k1", "\"5000\"", false, null)),
+                search(ALL.where("a.n > 1000")).gaps());
     }
 
     @Test

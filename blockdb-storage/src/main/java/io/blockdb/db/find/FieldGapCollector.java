@@ -28,10 +28,8 @@ public final class FieldGapCollector {
     enum FieldState {
         NOTHING,
         NULL,
-        /** A value of another type. Another element of its array may still decide a condition. */
-        OTHER,
         USABLE,
-        /** A value that a sum or a group had to leave out. */
+        /** A value of another type or form. It counts also beside usable elements of an array. */
         LEFT_OUT
     }
 
@@ -118,7 +116,7 @@ public final class FieldGapCollector {
         Count count = counts.get(field);
         if (seen.compareTo(count.seen) > 0) {
             count.seen = seen;
-            if (count.value == null && (seen == FieldState.OTHER || seen == FieldState.LEFT_OUT)) {
+            if (count.value == null && seen == FieldState.LEFT_OUT) {
                 count.odd = reader.isAtText() ? '"' + shown(reader.text()) + '"' : shown(reader.text());
             }
         }

@@ -143,7 +143,7 @@ public final class QueryMatcher {
             if (field < uses.size()) {
                 FieldUsage usage = uses.get(field);
                 take(usage, value);
-                seen = usage.types == 0 || (usage.types & bit(value[0])) != 0 ? seen : FieldState.OTHER;
+                seen = usage.types == 0 || (usage.types & bit(value[0])) != 0 ? seen : FieldState.LEFT_OUT;
             } else if (aggregator != null && !aggregator.take(field - uses.size(), value, reader.text())) {
                 seen = FieldState.LEFT_OUT;
             }
@@ -159,10 +159,7 @@ public final class QueryMatcher {
 
         @Override
         public void other(int field, boolean empty) throws IOException {
-            gapCollector.observe(
-                    field,
-                    empty ? FieldState.NULL : field < uses.size() ? FieldState.OTHER : FieldState.LEFT_OUT,
-                    reader);
+            gapCollector.observe(field, empty ? FieldState.NULL : FieldState.LEFT_OUT, reader);
         }
     }
 

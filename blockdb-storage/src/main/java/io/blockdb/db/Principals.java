@@ -335,7 +335,7 @@ public final class Principals {
             ReadView view = views.get();
             List<Account> accounts = accounts(view);
             Principal known = byIdentity(accounts, issuer, subject);
-            if (known != null || issuedAt <= lastRemoval(view, accounts)) {
+            if (known != null || issuedAt <= lastRemoval(view, accounts, view.entries())) {
                 return known;
             }
             String id = drawId();
@@ -357,15 +357,26 @@ public final class Principals {
         }
     }
 
-    /** When a principal of single sign-on was last removed. */
-    private long lastRemoval(ReadView view, List<Account> accounts) throws IOException {
+    /**
+     * Whether a token may be that of a person who was removed, and has since come back as this principal.
+     *
+     * @param issuedAt as in {@link #logIn}
+     */
+    public boolean predatesRemoval(String id, long issuedAt) throws IOException {
+        ReadView view = views.get();
+        Revision identity = view.credential(CredentialsTable.identityKey(id));
+        return identity == null || issuedAt <= lastRemoval(view, accounts(view), identity.sequence());
+    }
+
+    /** When a principal of single sign-on was last removed before a sequence. */
+    private long lastRemoval(ReadView view, List<Account> accounts, long before) throws IOException {
         long last = -1;
         for (Account account : accounts) {
             Principal principal = account.principal();
             if (!principal.active() && principal.name().equals(SIGN_ON_PREFIX + principal.id())) {
-                last = Math.max(
-                        last,
-                        view.newestSequence(SystemTables.PRINCIPALS, PrincipalsTable.principalKey(principal.id())));
+                long removal =
+                        view.newestSequence(SystemTables.PRINCIPALS, PrincipalsTable.principalKey(principal.id()));
+                last = removal < before ? Math.max(last, removal) : last;
             }
         }
         return last < 0

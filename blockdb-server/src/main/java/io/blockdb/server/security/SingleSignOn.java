@@ -57,7 +57,16 @@ final class SingleSignOn {
     /** @param accepted by the digest of the token. It goes with the keys that have checked it */
     private record Fetched(OidcProvider provider, Map<Hash, Cached> accepted) {}
 
-    private record Cached(String principal, Instant expiresAt) {}
+    /** @param outdated whether its groups may be those from before the person was removed */
+    private record Cached(String principal, Instant expiresAt, boolean outdated) {
+        Accepted accept(Principal current, List<Principal> groups) {
+            if (outdated && !groups.isEmpty()) {
+                throw new UnauthorizedException("the groups of this token may be outdated, because the claim iat is not"
+                        + " later than an 'auth remove' of a person: get a new token from the provider");
+            }
+            return new Accepted(current, groups, expiresAt);
+        }
+    }
 
     /** A valid token, and whose it is. */
     record Accepted(Principal principal, List<Principal> groups, Instant expiresAt) {}
@@ -123,7 +132,7 @@ final class SingleSignOn {
         Principal principal = cached == null ? null : principals.find(cached.principal());
         if (cached != null && principal != null && principal.active()) {
             requireUnexpired(cached.expiresAt());
-            return new Accepted(principal, groups(shown, principals), cached.expiresAt());
+            return cached.accept(principal, groups(shown, principals));
         }
         known.accepted().remove(digest);
         AccessToken token = verify(shown, known.provider());
@@ -142,8 +151,14 @@ final class SingleSignOn {
         if (known.accepted().size() >= CACHED_MAX) {
             known.accepted().clear();
         }
-        known.accepted().put(digest, new Cached(principal.id(), token.expiresAt()));
-        return new Accepted(principal, groups, token.expiresAt());
+        boolean outdated = principals.predatesRemoval(principal.id(), issuedAt(AccessToken.claims(shown)));
+        Cached checked = new Cached(principal.id(), token.expiresAt(), outdated);
+        known.accepted().put(digest, checked);
+        return checked.accept(principal, groups);
+    }
+
+    private static long issuedAt(Map<String, Object> claims) {
+        return claims.get("iat") instanceof Number seconds ? TimeUnit.SECONDS.toMicros(seconds.longValue()) : 0;
     }
 
     private AccessToken verify(String shown, OidcProvider provider) {
@@ -180,9 +195,7 @@ final class SingleSignOn {
                 .map(String.class::cast)
                 .filter(name -> SignOnNames.isUsable(name, taken))
                 .toList();
-        long issuedAt =
-                claims.get("iat") instanceof Number seconds ? TimeUnit.SECONDS.toMicros(seconds.longValue()) : 0;
-        Principal principal = principals.logIn(issuer, token.subject(), names, issuedAt);
+        Principal principal = principals.logIn(issuer, token.subject(), names, issuedAt(claims));
         if (principal == null) {
             throw new UnauthorizedException(
                     "this account has no principal. Its token adds none, because the claim iat is not later"

@@ -314,6 +314,24 @@ class SingleSignOnTest {
     }
 
     @Test
+    void anOldTokenStaysRefusedWhenItsPersonComesBack() throws Exception {
+        group("admins", Grant.of(Role.ADMIN));
+        group("readers", Grant.of(Role.READER));
+        JWTClaimsSet.Builder bob = claims().subject("bob").claim("iat", 1);
+        String old = provider.token(bob.claim("groups", "admins"));
+        Caller eve = admit(member("eve", "Eve", "readers"));
+        long second = node.principals().remove(admit(old).id(), "").timestamp() / 1_000_000;
+
+        admit(provider.token(bob.claim("groups", "readers").claim("iat", second + 1)));
+
+        assertRefused("get a new token", old);
+        assertRefused("get a new token", old); // Now it is cached.
+        assertEquals(
+                eve.id(),
+                admit(member("eve", "Eve with another token", "readers")).id());
+    }
+
+    @Test
     void aChosenNameDoesNotReadAsAnotherAuthor() throws Exception {
         group("all", Grant.of(Role.AUDITOR));
         String shop = node.principals().add("shop", List.of(), "").id();

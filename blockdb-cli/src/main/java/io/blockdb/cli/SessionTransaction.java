@@ -39,10 +39,15 @@ final class SessionTransaction {
     /**
      * Commits, and prints the height of the block with the writes, if there were any.
      *
-     * @throws UsageException if no transaction is open
+     * @throws UsageException if no transaction is open, or a part of it has failed
      */
     static void commit(CliSession session, OutputFormat format) throws IOException {
-        WriteResult written = Task.await(end(session).transaction().commit(List.of(), Runnable::run));
+        TransactionDatabaseProvider open = end(session);
+        if (open.failedAt() != null) {
+            open.transaction().rollback();
+            throw new UsageException("the transaction was rolled back, because " + open.failedAt() + " has failed");
+        }
+        WriteResult written = Task.await(open.transaction().commit(List.of(), Runnable::run));
         Long height = written == null ? null : written.commit().height();
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(session.out(), List.of(Column.number("height", "")), false)) {

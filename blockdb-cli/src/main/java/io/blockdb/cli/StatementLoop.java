@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import io.blockdb.cli.database.TransactionDatabaseProvider;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
@@ -8,6 +9,7 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 final class StatementLoop {
+    /** If one of these fails, an open transaction still has all its writes. */
+    private static final Set<String> READS = Set.of("get", "scan", "find", "history");
+
     private final CliSession session;
     private final CommandLines lines;
     private final SessionCommand own;
@@ -56,9 +61,21 @@ final class StatementLoop {
                 show(statement, -1);
                 code = ExitCode.USAGE;
             }
-            failed = code == ExitCode.DONE ? failed : code;
+            if (code != ExitCode.DONE) {
+                failed = code;
+                failTransaction(statement);
+            }
         }
         return failed;
+    }
+
+    /** A user at a terminal sees the error before the commit. A script does not, and must not commit the rest. */
+    private void failTransaction(String statement) {
+        if (session.shared() instanceof TransactionDatabaseProvider open
+                && !lines.location().isEmpty()
+                && !READS.contains(statement.strip().split("\\s", 2)[0])) {
+            open.failAt(lines.location());
+        }
     }
 
     private ShellWords.@Nullable Statement words(String statement) throws IOException {

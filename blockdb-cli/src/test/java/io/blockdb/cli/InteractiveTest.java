@@ -135,6 +135,20 @@ final class InteractiveTest {
     }
 
     @Test
+    void aScriptCommitsNothingAfterAFailedWrite() {
+        cli.run("put", "taken", "1").done();
+        for (String bad : List.of("put b 1 --ttl 1x", "put taken 2 --if-absent", "ptu b 1", "put 'b 1")) {
+            CliHarness.Result result =
+                    cli.input("begin\nput a 1\n" + bad + "\nput c 1\ncommit\n").run("interactive");
+
+            assertTrue(result.err().contains("rolled back, because line 3 has failed"), result::err);
+            assertEquals("1\n", cli.run("scan", "--count").done());
+        }
+        cli.input("begin\nget absent\nput a 1\ncommit\n").run("interactive");
+        assertEquals("1\n", cli.run("get", "a").done());
+    }
+
+    @Test
     void anImportIsNoPartOfATransaction() throws IOException {
         Path rows = Files.writeString(temp.resolve("rows.csv"), "key,value\na,1\n");
         CliHarness.Result result = cli.input("put z 1\nbegin\nimport " + rows + "\nrollback\nimport " + rows)

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class TransactionDatabaseProvider implements DatabaseProvider {
     private final DatabaseProvider outside;
     private final Tx transaction;
+    private @Nullable String failedAt;
 
     private TransactionDatabaseProvider(DatabaseProvider outside, Tx transaction) {
         this.outside = outside;
@@ -34,6 +35,16 @@ public final class TransactionDatabaseProvider implements DatabaseProvider {
 
     public Tx transaction() {
         return transaction;
+    }
+
+    /** Notes the place in a script at which a write may have been lost. The first one counts. */
+    public void failAt(String location) {
+        failedAt = failedAt == null ? location : failedAt;
+    }
+
+    /** Null if the transaction may be committed. */
+    public @Nullable String failedAt() {
+        return failedAt;
     }
 
     @Override

@@ -76,6 +76,16 @@ class DiffCommandTest {
     }
 
     @Test
+    void anEndUserWhoseIdLooksLikeAPrincipalsIsNotMissedSilently() {
+        String user = "00a1b2c3d4e5f607";
+        run("put k 1 --on-behalf-of " + user).done();
+
+        assertTrue(cli.run("diff", "--author", user).err().contains("ask for '/" + user + "'"));
+        assertTrue(run("diff --author /" + user).done().contains(user));
+        run("diff --author ffffffffffffffff").done();
+    }
+
+    @Test
     void printsTheSameWithAndWithoutProofs() {
         for (String mode : List.of("", " --verified", " --proved")) {
             String diff = "diff -t books" + mode + " --from 2025-03-31 ";
@@ -148,7 +158,7 @@ class DiffCommandTest {
             assertEquals("2 added, 1 deleted\n", run(diff + "bob").out());
             assertTrue(run(2, diff + "Root").err().contains("check the spelling"));
         }
-        assertTrue(run("diff -t books --proved --author eve").err().contains("with the author id 'eve'"));
+        assertTrue(run("diff -t books --proved --author eve").err().contains("end user 'eve' (not by a principal"));
         for (String mode : List.of("", " --count", " --verified", " --proved")) {
             CliHarness.Result misspelt = run(3, "diff -t boks" + mode);
             assertEquals("", misspelt.out());

@@ -55,7 +55,22 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
                     + "' is no name that you may see, and no such change records this text as its author or"
                     + " end user: check the spelling, or give the id of 16 lowercase hex digits");
         }
+        if (authors.size() == 1
+                && Principal.isId(authors.get(0))
+                && query.position() == null
+                && replica.principals().find(authors.get(0)) == null
+                && findsNothing(page, query, pages)) {
+            refuseEndUser(query.by("/" + authors.get(0)), pages);
+        }
         return new DiffResult(from, to, page, AuthorNames.of(page.changes(), replica, named));
+    }
+
+    /** An id never finds an end user, or a program could pass for a principal. But the caller may have meant one. */
+    private static void refuseEndUser(DiffQuery asEndUser, Pages pages) throws IOException {
+        if (!findsNothing(pages.read(asEndUser), asEndUser, pages)) {
+            throw new IllegalArgumentException("an author of 16 hex digits means a principal, and none has this id."
+                    + " For the end user, ask for '" + asEndUser.authors().get(0) + "'");
+        }
     }
 
     private static boolean findsNothing(DiffPage first, DiffQuery query, Pages pages) throws IOException {

@@ -1,5 +1,6 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.access.Principal;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.TransactionDatabase;
 import io.blockdb.cli.database.TransactionDatabaseProvider;
@@ -99,9 +100,7 @@ public final class CheckedDiff {
 
     /** Says on standard error what is proved, by whom, and what is not. */
     public void printSummary(CliSession session, DiffQuery query, Verdict verdict) throws IOException {
-        String by = query.authors().isEmpty()
-                ? ""
-                : " with the author id '" + query.authors().get(0) + "'";
+        String by = query.authors().isEmpty() ? "" : by(query.authors().get(0));
         String what = " of table " + Text.printable(query.table() + by) + ", as it is "
                 + StateRows.when(List.copyOf(verdict.heights().values()), -1);
         String why = verdict.unproved().contains(Verdict.Caveat.GAPS)
@@ -112,5 +111,12 @@ public final class CheckedDiff {
                 ? "The sums lack unreadable values" + what
                 : "The list may lack changes" + what + ": " + why;
         CheckedDatabase.print(session, sentence, inPart, verdict);
+    }
+
+    /** Says how an author was understood. Receipts have no names, so a name never finds a principal. */
+    private static String by(String author) {
+        return Principal.isId(author)
+                ? " by the principal " + author + " (not by an end user with this id)"
+                : " with the recorded author or end user '" + author + "' (not by a principal with this name)";
     }
 }

@@ -18,7 +18,8 @@ export async function startServer(test) {
   let stop = async () => {};
   test.after(() => stop());
   const cwd = await mkdtemp(join(tmpdir(), "blockdb"));
-  const server = spawn(home ? resolve(home, "bin/blockdb-server") : "blockdb-server", ["--port=0"], { cwd, env });
+  const program = home ? resolve(home, "bin/blockdb-server") : "blockdb-server";
+  const server = spawn(program, ["--port=0", "--stop-at-eof"], { cwd, env });
   const ended = new Promise((done) => server.on("close", done));
   const kill = () => server.kill("SIGKILL");
   process.once("exit", kill);

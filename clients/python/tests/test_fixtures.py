@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
@@ -20,8 +21,8 @@ def test_each_has_an_empty_server(blockdb_client, value):
 """
 
 
-def run_pytest(directory: Path, **variables: str) -> subprocess.CompletedProcess[str]:
-    (directory / "test_app.py").write_text(TESTS, encoding="utf-8")
+def run_pytest(directory: Path, tests: str = TESTS, **variables: str) -> subprocess.CompletedProcess[str]:
+    (directory / "test_app.py").write_text(tests, encoding="utf-8")
     (directory / "tmp").mkdir()
     environment = {**os.environ, **ENVIRONMENT, "TMPDIR": str(directory / "tmp"), **variables}
     command = [sys.executable, "-m", "pytest", "-s", "-p", "no:cacheprovider"]
@@ -44,6 +45,15 @@ def test_a_server_of_its_own_lets_a_test_change_the_rules(blockdb_client: blockd
         assert refused.value.reason == reason
     assert db.set_rule("t", "").require == ""
     db.put("k", "{}", table="t")
+
+
+def test_the_server_stops_when_its_test_is_killed(tmp_path: Path) -> None:
+    run_pytest(tmp_path, "import os\ndef test_dies(blockdb_url): os.kill(os.getpid(), 9)")
+    (log,) = (tmp_path / "tmp").glob("blockdb*/log")
+    deadline = time.monotonic() + 120
+    while "\nStopped" not in log.read_text(encoding="utf-8"):
+        assert time.monotonic() < deadline, "the server still runs"
+        time.sleep(0.05)
 
 
 def test_a_server_that_does_not_start_says_why(tmp_path: Path) -> None:

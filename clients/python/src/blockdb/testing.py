@@ -20,12 +20,13 @@ def blockdb_url() -> Iterator[str]:
     """The address of an empty server for one test: `blockdb-server` from BLOCKDB_HOME, or else from the PATH."""
     home = os.environ.get("BLOCKDB_HOME")
     program = Path(home, "bin", "blockdb-server").absolute() if home else "blockdb-server"
+    command = [str(program), "--port=0", "--stop-at-eof"]
     without_settings = {k: v for k, v in os.environ.items() if not re.match("BLOCKDB_(?!JAVA_|CDS)", k)}
     failure = "blockdb-server, from BLOCKDB_HOME or else the PATH, did not start: "
     with tempfile.TemporaryDirectory(prefix="blockdb") as directory, Path(directory, "log").open("wb") as log:
         try:
             server = subprocess.Popen(
-                [program, "--port=0"], cwd=directory, env=without_settings, stdout=log, stderr=log
+                command, cwd=directory, env=without_settings, stdin=subprocess.PIPE, stdout=log, stderr=log
             )
         except OSError as error:
             raise RuntimeError(f"{failure}{error}") from None
@@ -42,7 +43,7 @@ def blockdb_url() -> Iterator[str]:
             yield f"http://{listening[1]}"
         finally:
             server.kill()
-            server.wait()
+            server.communicate()
 
 
 @pytest.fixture

@@ -26,9 +26,10 @@ import picocli.CommandLine.UnmatchedArgumentException;
  * @param task what the command should do
  * @param settings values as text, by the full name of the setting
  * @param file the settings file that is named; null: none
+ * @param stopsAtEof whether the end of standard input stops the server
  */
 record ServerArguments(
-        Task task, Map<String, String> settings, @Nullable Path file) {
+        Task task, Map<String, String> settings, @Nullable Path file, boolean stopsAtEof) {
     /** The tasks of the command. */
     enum Task {
         SERVE,
@@ -89,7 +90,8 @@ record ServerArguments(
                                 : parsed.matchedOptionValue(flag.names().get(0), ""));
             }
         }
-        return new ServerArguments(task, settings, parsed.matchedOptionValue("--config", null));
+        return new ServerArguments(
+                task, settings, parsed.matchedOptionValue("--config", null), parsed.hasMatchedOption("--stop-at-eof"));
     }
 
     private static String unmatched(CommandLine line, String word) {
@@ -154,11 +156,12 @@ record ServerArguments(
                 .paramLabel("FILE")
                 .description("The settings file. Default: $BLOCKDB_CONFIG, else ./blockdb.toml if it exists.")
                 .build());
-        task(spec, "Prints a settings file with all defaults and explanations.", "--print-default-config");
-        task(spec, "Prints the settings in force and their origin.", "--print-config");
-        task(spec, "Reports mistakes in the settings without starting the server.", "--check-config");
-        task(spec, "Prints the version.", "-V", "--version");
-        task(spec, "Prints this help.", "-h", "--help");
+        addSwitch(spec, "Stops when standard input ends, as when its parent process dies.", "--stop-at-eof");
+        addSwitch(spec, "Prints a settings file with all defaults and explanations.", "--print-default-config");
+        addSwitch(spec, "Prints the settings in force and their origin.", "--print-config");
+        addSwitch(spec, "Reports mistakes in the settings without starting the server.", "--check-config");
+        addSwitch(spec, "Prints the version.", "-V", "--version");
+        addSwitch(spec, "Prints this help.", "-h", "--help");
         return spec;
     }
 
@@ -170,7 +173,7 @@ record ServerArguments(
         }
     }
 
-    private static void task(CommandSpec spec, String description, String... names) {
+    private static void addSwitch(CommandSpec spec, String description, String... names) {
         spec.addOption(OptionSpec.builder(names)
                 .preprocessor(new AttachedValuePreprocessor())
                 .arity("0")

@@ -20,6 +20,7 @@ import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.text.Version;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
 import java.net.BindException;
@@ -76,6 +77,9 @@ final class ServerCommand {
                     if (arguments.task() == ServerArguments.Task.SERVE) {
                         listenToSignals();
                         preload();
+                        if (arguments.stopsAtEof()) {
+                            stopAtEof();
+                        }
                     }
                     ConfigReader reader = new ConfigReader(arguments.settings(), environment, arguments.file());
                     LoadedConfig loaded = reader.read();
@@ -226,6 +230,21 @@ final class ServerCommand {
         Signals.on("HUP", sighupHandler);
         stopOn("TERM", SIGTERM);
         stopOn("INT", SIGINT);
+    }
+
+    private void stopAtEof() {
+        Thread thread = new Thread(
+                () -> {
+                    try {
+                        System.in.transferTo(OutputStream.nullOutputStream());
+                    } catch (IOException e) {
+                        err.println("Warning: standard input cannot be read: " + e.getMessage());
+                    }
+                    stop.complete(null);
+                },
+                "blockdb-input");
+        thread.setDaemon(true);
+        thread.start();
     }
 
     /** The first signal stops the server normally, the second ends the process immediately. */

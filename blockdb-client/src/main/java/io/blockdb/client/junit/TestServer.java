@@ -46,7 +46,8 @@ public final class TestServer implements AutoCloseable {
                         : Path.of(home, "bin", "blockdb-server")
                                 .toAbsolutePath()
                                 .toString(),
-                "--port=0");
+                "--port=0",
+                "--stop-at-eof");
         builder.environment().keySet().removeIf(name -> name.matches("BLOCKDB_(?!JAVA_|CDS).*"));
         try {
             Path directory = Files.createTempDirectory("blockdb");

@@ -128,6 +128,18 @@ final class BackupTest {
     }
 
     @Test
+    void aCopyWithADamagedDescriptionIsNotTakenForADamagedDatabase() throws IOException {
+        cli.run("backup", backup.toString()).done();
+        byte[] description = Files.readAllBytes(backup.resolve("BACKUP"));
+        description[description.length / 2] ^= 1;
+        Files.write(backup.resolve("BACKUP"), description);
+
+        String error = cli.run("backup", backup.toString()).err();
+
+        assertTrue(error.contains("choose another directory") && !error.contains("--repair"), error);
+    }
+
+    @Test
     void onlyARestoreIsAdvisedAsTheCheckOfACopy() throws IOException {
         assertFalse(cli.run("verify").err().contains("restore"));
         for (String lost : List.of("BACKUP", "CHECKPOINT")) {

@@ -166,7 +166,7 @@ public final class LedgerCopy {
     private CorruptionException sourceDamaged(CorruptionException damage) {
         return damage.toldAs(
                 damage.reason() + ". The database is damaged, so the earlier copy was kept. Do not delete it: run"
-                        + " 'verify --repair --from-backup' with it");
+                        + " 'verify --repair --from-backup' with it. If it shares this file by a hard link, use another copy");
     }
 
     private static @Nullable LedgerPoint endIn(long segment, LedgerPoint end) {

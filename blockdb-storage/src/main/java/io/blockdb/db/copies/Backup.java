@@ -141,6 +141,14 @@ public final class Backup {
         return target;
     }
 
+    /** Without its description, nobody knows whether a copy has blocks that the database has lost. */
+    static BackupRefusedException unknownContent(Path copy, CorruptionException damage) {
+        return new BackupRefusedException(
+                "the copy in " + copy + " cannot be updated, because its description is damaged: " + damage.getMessage()
+                        + "; choose another directory",
+                damage);
+    }
+
     /** Throws if the target holds anything but a backup of this ledger. Changes nothing. */
     private void checkTarget(Path target) throws IOException {
         if (!fileSystem.exists(target)) {
@@ -151,7 +159,12 @@ public final class Backup {
         }
         for (String name : List.of(BackupFormat.FILE_NAME, BackupFormat.PART_NAME)) {
             if (fileSystem.exists(target.resolve(name))) {
-                LedgerId found = BackupFormat.read(fileSystem, target, name).ledgerId();
+                LedgerId found;
+                try {
+                    found = BackupFormat.read(fileSystem, target, name).ledgerId();
+                } catch (CorruptionException e) {
+                    throw unknownContent(target, e);
+                }
                 if (!Objects.equals(found, open.ledger().ledgerId())) {
                     throw new BackupRefusedException(target + " contains a backup of ledger " + found + ", but this is "
                             + open.ledger().ledgerId() + "; choose another directory");

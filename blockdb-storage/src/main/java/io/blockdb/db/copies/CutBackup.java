@@ -1,5 +1,6 @@
 package io.blockdb.db.copies;
 
+import io.blockdb.base.CorruptionException;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.BackupSource;
@@ -105,9 +106,8 @@ public final class CutBackup {
     }
 
     private List<ShardCopy> open(List<Long> cut) throws IOException {
-        List<BackupFormat.Shard> before = fileSystem.exists(target.resolve(BackupFormat.CUT_NAME))
-                ? BackupFormat.readCut(fileSystem, target)
-                : List.of();
+        List<BackupFormat.Shard> before =
+                fileSystem.exists(target.resolve(BackupFormat.CUT_NAME)) ? describedIn(fileSystem, target) : List.of();
         List<ShardCopy> copies = new ArrayList<>();
         for (int shard = 0; shard < sources.size(); shard++) {
             ShardCopy copy = new ShardCopy(
@@ -136,5 +136,13 @@ public final class CutBackup {
         }
         BackupFormat.writeCut(fileSystem, target, shards);
         return BackupReport.ofShards(reports);
+    }
+
+    private static List<BackupFormat.Shard> describedIn(FileSystem fileSystem, Path copy) throws IOException {
+        try {
+            return BackupFormat.readCut(fileSystem, copy);
+        } catch (CorruptionException e) {
+            throw Backup.unknownContent(copy, e);
+        }
     }
 }

@@ -60,6 +60,7 @@ public final class ConfigReader {
             fromEnvironment(setting, values, errors, notes);
         }
         noteUnknownVariables(notes);
+        refuseLostBackupKey(errors);
         Path found = file(errors);
         if (found != null) {
             SettingsFile.read(found, values, errors);
@@ -102,6 +103,19 @@ public final class ConfigReader {
                 notes.add(variable + " is ignored: " + taken + " overrides it");
             }
         }
+    }
+
+    /** These slips would begin a plain backup, and a locked bucket keeps that readable. */
+    private void refuseLostBackupKey(ConfigErrors errors) {
+        Setting<?> key = BackupSettings.KEY_FILE;
+        if ("".equals(flags.get(key.path()))) {
+            errors.add(
+                    key.flagName(), "expected a file, found an empty text. For a plain backup, leave the option out");
+        }
+        List<String> right = key.serverVariables();
+        environment.keySet().stream()
+                .filter(name -> name.matches(PREFIX + "BACKUP_KEY(FILE|_PATH)?"))
+                .forEach(name -> errors.add(name, "this is not a setting. " + right.get(0) + " names the key's file"));
     }
 
     /** A misspelt variable is only noted, not refused: other programs may use the same prefix. */

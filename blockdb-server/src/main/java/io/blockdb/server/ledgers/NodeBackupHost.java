@@ -41,7 +41,7 @@ final class NodeBackupHost implements BackupHost {
     /**
      * @param id random, so that a restored directory has another one
      * @param url where the backup was last seen; empty if it never was
-     * @param keyId of the key that encrypted it, for {@code doctor}; or empty
+     * @param keyId of the key that encrypted it; or empty
      */
     private record WriterFile(String id, String url, String keyId) {}
 
@@ -106,6 +106,10 @@ final class NodeBackupHost implements BackupHost {
             throw new BackupRefusedException(url + " had the backup of this server, and is empty now: its objects were"
                     + " deleted, or a disk is not mounted. Bring them back, or delete "
                     + directory.resolve(FILE_NAME) + " to begin a new backup");
+        }
+        if (keyId.isEmpty() && !file().keyId().isEmpty()) {
+            throw new BackupRefusedException("the last backup of this server was encrypted, and it has no key now. Set"
+                    + " backup.key_file, or delete " + directory.resolve(FILE_NAME) + " to begin a plain backup");
         }
         for (ClusterStatus.Member member : clustered ? node.cluster().members() : List.<ClusterStatus.Member>of()) {
             if (!member.id().equals(node.nodeId())) {

@@ -177,6 +177,13 @@ class ConfigReaderTest {
     }
 
     @Test
+    void aSlipInNamingTheBackupKeyIsRefused() {
+        ConfigException misnamed = assertThrows(ConfigException.class, () -> read(Map.of("BLOCKDB_BACKUP_KEY", "k")));
+        assertTrue(misnamed.mistakes().get(0).contains("BLOCKDB_BACKUP_KEY_FILE"));
+        assertThrows(ConfigException.class, new ConfigReader(Map.of("backup.key_file", ""), Map.of(), null)::read);
+    }
+
+    @Test
     void aFileThatIsNotTextIsRefused() throws Exception {
         Path file = Files.write(temp.resolve("settings.toml"), new byte[] {'a', (byte) 0xff});
 

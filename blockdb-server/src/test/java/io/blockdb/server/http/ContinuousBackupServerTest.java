@@ -209,6 +209,11 @@ class ContinuousBackupServerTest {
             putSecret(server, "second");
             awaitDegraded(server, "stopped", "no backup key is given");
         }
+        Path next = root.resolve("next");
+        try (RunningServer server = new RunningServer(data, Map.of("backup.url", next.toString()))) {
+            awaitDegraded(server, "stopped", "was encrypted, and it has no key now");
+        }
+        assertFalse(Files.exists(next.resolve("steps")));
         Files.delete(file);
         try (RunningServer server = new RunningServer(data, encrypting)) {
             awaitDegraded(server, "stopped", "backup.key_file");

@@ -95,8 +95,9 @@ final class BucketCipher {
             BucketFormat.checkVersion(name, object[1] & 0xff);
             throw confirmed
                     ? new CorruptionException(name, 0, 0, "expected an encrypted object, found a plain one")
-                    : new BackupRefusedException(url + " is not encrypted, but a backup key is given: " + name + " is"
-                            + " plain. Leave the key out. To begin an encrypted backup, choose a new URL");
+                    : new BackupRefusedException(
+                            url + " is not encrypted, but a backup key is given: " + name + " is"
+                                    + " plain. To begin an encrypted backup, choose a new URL. To use this one, leave the key out");
         }
         String id = HexFormat.of().formatHex(object, ID_AT, SALT_AT);
         byte[] key = keys.derive(id, Arrays.copyOfRange(object, SALT_AT, HEAD_LENGTH));

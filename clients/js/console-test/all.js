@@ -1,11 +1,13 @@
 // The tests of the console in a real browser. They run in one process, because they share the servers.
 
 import "./job.js";
+import "./activity.js";
 import "./admin.js";
 import "./changes.js";
 import "./data.js";
 import "./lists.js";
 import "./import.js";
+import "./officer.js";
 import "./people.js";
 import "./sign-on.js";
 import "./trust.js";

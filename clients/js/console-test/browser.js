@@ -37,15 +37,19 @@ after(async () => (await browser).close());
  * @param {import("node:test").TestContext} test
  * @param {import("./servers.js").Server} server
  * @param {string} [token] counts as a login
- * @param {{pinned?: boolean}} [options] whether the server's keys are pinned
+ * @param {{pinned?: boolean, timezoneId?: string}} [options] whether the server's keys are pinned, and the browser's zone
  */
-export async function tab(test, { url, admin }, token, { pinned = true } = {}) {
+export async function tab(test, { url, admin }, token, { pinned = true, timezoneId = "Europe/Berlin" } = {}) {
   const login = { name: "blockdb login /", value: JSON.stringify({ token, name: "somebody", expiresAt: 0 }) };
   /** @type {{checkpoints: {vkeys: string[]}[]}} */
   const { checkpoints } = await admin.request("ledger/checkpoints");
   const keys = { name: "blockdb trust / keys", value: checkpoints.flatMap(({ vkeys }) => vkeys).join("\n") };
   const origins = [{ origin: url, localStorage: [...(token ? [login] : []), ...(pinned ? [keys] : [])] }];
-  const context = await (await browser).newContext({ baseURL: url, storageState: { cookies: [], origins } });
+  const context = await (await browser).newContext({
+    baseURL: url,
+    timezoneId,
+    storageState: { cookies: [], origins },
+  });
   context.setDefaultTimeout(60_000);
   /** @type {string[]} */
   const complaints = [];
@@ -133,6 +137,12 @@ export const textOf = async (page) => (await page.locator("main").innerText()).r
 /** @param {Page} page */
 export const keysOf = (page) => page.locator(".records tbody th a").allInnerTexts();
 
+/** @param {Page} page */
+export const changedKeys = (page) => page.locator(".changes h3").allInnerTexts();
+
+/** @param {Page} page */
+export const dialogOf = async (page) => (await page.locator("dialog").innerText()).replace(/\s+/g, " ");
+
 /**
  * Presses a button that saves a file, and returns its path.
  *
@@ -155,6 +165,11 @@ export async function savedEvidence(page) {
   const warning = page.getByRole("button", { name: "Save with the proof" });
   const download = page.waitForEvent("download");
   await press(page, "Save evidence");
+  const ofChanges = page.getByRole("button", { name: "Save the file of" }).first();
+  if (await ofChanges.isVisible()) {
+    await ofChanges.press("Enter");
+    await settled(page);
+  }
   // Only some proofs show another key.
   return (await warning.isVisible()) ? saved(page, "Save with the proof") : kept(await download);
 }

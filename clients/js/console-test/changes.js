@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
+  changedKeys,
   keysOf,
   marks,
   mustBeAccessible,
@@ -17,11 +18,8 @@ import {
 } from "./browser.js";
 import { demo, sharded, single, tokenOfNew } from "./servers.js";
 
-/** @param {import("./browser.js").Page} page */
-const changedKeys = (page) => page.locator(".changes h3").allInnerTexts();
-
 test("an auditor finds the late change and the deleted invoice without a key, and checks the evidence offline", async (t) => {
-  const server = await demo(t);
+  const server = await demo();
   const page = await tab(t, server, server.token);
   /** @type {(table: string, label: string, option: string) => Promise<void>} */
   const searchAfterTheQuarter = async (table, label, option) => {
@@ -40,6 +38,7 @@ test("an auditor finds the late change and the deleted invoice without a key, an
   await press(page, "Search");
   await press(page, "Prove that the list is complete");
   assert.equal(await marks(page, ".mark"), "proved proved");
+  await press(page, "Records");
   const payments = await savedEvidence(page);
 
   await searchAfterTheQuarter("invoices", "Show", "deletions");
@@ -76,8 +75,9 @@ test("with shards, the overview, a list and the changes show what was deleted or
   }
   const page = await tab(t, server, server.token);
   await visit(page, "");
-  assert.match(await textOf(page), /Recent corrections .* b Deleted root .* a Changed root/);
-  await press(page, "All changes of prices");
+  await press(page, "Corrections and deletions");
+  assert.match(await textOf(page), / b in prices Deleted by root .* a in prices Changed by root/);
+  await visit(page, "changes?table=prices");
   assert.match(await textOf(page), /price from 1 → to 2 .* price from 2 → to 1/);
 
   // A server that hides the changes gets no tick, and the proof finds them.
@@ -155,7 +155,7 @@ test("on plain HTTP, an auditor gets a list without marks, and evidence that che
   await visit(page, "table?table=payments");
   await press(page, "all keys with their changes");
   assert.match(await textOf(page), /plain HTTP, so nothing is checked.* Changed by jonas/);
-  await page.getByText("25 of 175 records").waitFor();
+  await page.getByText("25 of 176 records").waitFor();
   assert.match(await marks(page, ".mark"), /^(unchecked ?){26}$/);
   await press(page, "acme/2026-03/P-1042");
   await press(page, "See who has changed the record");

@@ -68,6 +68,11 @@ test("the browser finds, sorts and adds up as the server does", async (t) => {
     "field=who&test=contains&value=n&field=who&test=begins&value=a": "k2",
     "field=at&test=month&value=2026-03&sum=sum": "k1k2 12,345,678,901,234,568.09 2",
     "field=at&test=until&value=2026-03-31&sort=at:time&descending=yes": "k1k2k4",
+    "text=ZOË": "k1k4",
+    "text=o'n": "k0",
+    "text=3E2": "k4",
+    "text=true": "k0k3",
+    "text=who": "",
     "field=ok&test=flag&value=true": "k0",
     'field="Line no"&test=min&value=2&field="Line no"&test=max&value=8': "k1",
     "sort=sum:number&group=at:year": "k4k0k1k2k3k5 2025 1 2026 3 none 2",
@@ -77,5 +82,5 @@ test("the browser finds, sorts and adds up as the server does", async (t) => {
     assert.equal(await result(query), found, `the server: ${query}`);
     assert.equal(await result(`prefix=k&${query}`), found, `the browser: ${query}`);
   }
-  assert.match(await textOf(page), /2 records have no usable value in the field “sum”/);
+  assert.match(await textOf(page), /2 records have nothing usable in the field “sum”/);
 });

@@ -22,7 +22,7 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     await press(page, "payments");
     await page.getByLabel("Key begins with").fill("acme/");
     await press(page, "Add a filter");
-    await page.getByLabel("Field").selectOption("date");
+    await page.getByLabel("Field", { exact: true }).selectOption("date");
     await page.getByLabel("Condition").selectOption("is in the month");
     await page.locator("input[type=month]").fill("2026-03");
     await press(page, "Apply");
@@ -110,7 +110,7 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     const then = new Date().toISOString();
     await visit(page, "");
     await server.admin.delete("k10", { table });
-    await page.getByText("Deleted from long by root").waitFor();
+    await page.getByText("Deleted in long by root").waitFor();
     await visit(page, `table?table=long&prefix=k1&at=${then}`);
     assert.deepEqual(await keysOf(page), keys.slice(0, 10));
     assert.equal(await marks(page), complete);

@@ -36,7 +36,7 @@ test("a list counts, marks revisions, prints all columns, and comes back to its 
   assert.deepEqual(await page.evaluate(() => [scrollY, document.activeElement?.textContent]), [top, "k36"]);
 
   await press(page, "Add a filter");
-  await page.getByLabel("Field").selectOption("column_1");
+  await page.getByLabel("Field", { exact: true }).selectOption("column_1");
   await page.getByLabel("Condition").selectOption("is empty");
   await press(page, "Apply");
   assert.deepEqual(await keysOf(page), ["k11"]);

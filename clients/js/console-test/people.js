@@ -55,9 +55,9 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
   const refused = [];
   auditor.on("response", (answer) => answer.status() === 403 && refused.push(answer.url()));
   await visit(auditor, "");
-  assert.equal(await menuOf(auditor), "Overview Browse Ledger Trust");
+  assert.equal(await menuOf(auditor), "Overview Activity Browse Ledger Trust");
   await auditor.locator("#cluster").waitFor();
-  assert.match(await textOf(auditor), /Written to default by root.* 1 member, 3 shards\. Nothing is wrong/);
+  assert.match(await textOf(auditor), /Added in default by root.* 1 member, 3 shards\. Nothing is wrong/);
   await visit(auditor, "table?table=payments&prefix=acme/2026-03/&field=amount&test=min&value=5000");
   assert.match(await textOf(auditor), /filter.* cannot be applied/);
   assert.deepEqual(await keysOf(auditor), []);
@@ -70,6 +70,9 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
   await visit(auditor, "changes?table=payments&kind=changed");
   assert.match(await textOf(auditor), /P-1042 Added by bank-feed .* Changed by jonas/);
   assert.equal(await marks(auditor, ".mark"), "partly proved");
+  await visit(auditor, "activity?table=payments&kind=changed");
+  assert.match(await textOf(auditor), /P-1042 in payments Changed by jonas [^→]*$/);
+  assert.equal(await marks(auditor, ".mark"), "proved");
   await visit(auditor, "record?table=invoices&key=acme/2026-06/INV-2183");
   await press(auditor, "Part of a transaction");
   assert.equal(await marks(auditor), "proved");
@@ -90,7 +93,7 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
 
   const reader = await tab(t, server, await tokenOfNew(server, { name: "sales", role: "reader", table: "customers" }));
   await visit(reader, "");
-  assert.equal(await menuOf(reader), "Overview Browse Trust");
+  assert.equal(await menuOf(reader), "Overview Activity Browse Trust");
   assert.doesNotMatch(await textOf(reader), /payments|Verify now|has stopped/);
   await press(reader, "Browse");
   assert.deepEqual(await reader.locator("main h2").allInnerTexts(), ["customers"]);
@@ -103,6 +106,10 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
 
   await visit(reader, "changes?table=customers");
   assert.match(await textOf(reader), /private-0017 .* The value was erased\. Erased by user/);
+  await press(reader, "Activity");
+  assert.match(await textOf(reader), /private-0017 in customers Erased by user/);
+  assert.doesNotMatch(await textOf(reader), /payments|invoices|Lena/);
+  assert.match(await marks(reader, ".mark"), /^(proved ?)+$/);
 
   const writer = await tab(t, server, await tokenOfNew(server, { name: "feed", role: "writer" }));
   await visit(writer, "tables");
@@ -121,6 +128,7 @@ test("every page is accessible in light and dark, and fits a phone", async (t) =
   const steps = [
     [""],
     ["tables"],
+    ["activity?kind=deleted&sum=amount"],
     [search, "Add a filter"],
     ["record?table=customers&key=private-0017"],
     ["record?table=payments&key=acme/2026-03/P-1042"],

@@ -33,7 +33,7 @@ for (const signal of ["SIGINT", "SIGTERM"]) {
  * @param {string[]} words
  * @param {string} [token]
  */
-async function cli(words, token) {
+export async function cli(words, token) {
   const options = { env: { ...env, ...(token && { BLOCKDB_TOKEN: token }) } };
   return (await promisify(execFile)(`${bin}/blockdb-cli`, words, options)).stdout.trim();
 }
@@ -97,20 +97,19 @@ export const sharded = Promise.all([reservePort(), reservePort()])
 /** It has the ledger id and the private key of `single`, and another history. */
 export const rewritten = serve("rewritten", ["--port", "0"]);
 
-/**
- * Runs `blockdb-cli demo` until a test ends. Only its own server has the invented times.
- *
- * @param {import("node:test").TestContext} test
- * @returns {Promise<Server>} with the login of the auditor
- */
-export async function demo(test) {
+/** @type {Promise<Server> | undefined} */
+let runningDemo;
+
+/** The server of `blockdb-cli demo`, with the login of the auditor. Only this server has the invented times. */
+export const demo = () => (runningDemo ??= startDemo());
+
+async function startDemo() {
   const program = spawn(`${bin}/blockdb-cli`, ["demo", "--port", "0", "--output", "json"], {
     env,
     stdio: ["ignore", "pipe", "inherit"],
   });
   // SIGKILL would leave its server running.
   process.once("exit", () => program.kill());
-  test.after(() => program.kill());
   for await (const line of createInterface(program.stdout)) {
     const { url, password } = JSON.parse(line);
     /** @type {{token: string}} */
@@ -118,6 +117,8 @@ export async function demo(test) {
       body: { username: "auditor", password },
       timeout: 60_000,
     });
+    program.unref();
+    /** @type {import("node:net").Socket} */ (program.stdout).unref();
     return { url, token, admin: new BlockDb(url, { token }) };
   }
   throw new Error("the demo has ended before it was ready");

@@ -45,7 +45,7 @@ export function fieldChanges(before, after) {
  *
  * @param {Uint8Array} value
  */
-function flat(value) {
+export function flat(value) {
   /** @type {Map<string, string>} */
   const fields = new Map();
   let names = 0;
@@ -126,7 +126,7 @@ export function plainDiff(http, options) {
  * @param {Fields} row
  * @returns {RecordChange}
  */
-function readChange(row, table = "default") {
+export function readChange(row, table = "default") {
   const key = row.bytes("key");
   const [before, after, previous] = ["before", "after", "previous"].map((name) =>
     row.has(name) ? readEntry(row.object(name), { table, key, ledgerId: row.text("ledger_id") }) : undefined,

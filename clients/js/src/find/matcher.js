@@ -1,7 +1,7 @@
 // Decides whether a value meets conditions, and where it belongs in an order.
 
 import { nodesOf } from "./fields.js";
-import { parseOrder, parseWhere } from "./parser.js";
+import { ANY_FIELD, parseOrder, parseWhere } from "./parser.js";
 import { BEHIND, compared, encodeNode, inverted, TEXT } from "./values.js";
 
 /**
@@ -26,8 +26,13 @@ export class Row {
    * What a field has, without nulls. An array stands for its elements.
    *
    * @param {Field} field
+   * @returns {import("./fields.js").JsonNode[]}
    */
   nodesIn({ path }) {
+    if (path === ANY_FIELD.path) {
+      const scalars = this.nodes.filter(({ type }) => type === "text" || type === "number" || type === "boolean");
+      return scalars.map((node) => ({ ...node, type: "text" }));
+    }
     return this.nodes.filter(({ field, type }) => field === path && type !== "null" && type !== "array");
   }
 

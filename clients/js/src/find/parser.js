@@ -29,6 +29,9 @@ const NUMBER_LENGTH_MAX = 10_000;
 /** @type {(path: string, as: Field["as"]) => Field} */
 const fieldOf = (path, as) => ({ path, as, name: path + as });
 
+/** Stands for every text, number, true and false of a value. */
+export const ANY_FIELD = { ...fieldOf("*", ":nocase"), name: "*" };
+
 class Tokenizer {
   #text;
   at = 0;
@@ -62,7 +65,7 @@ class Tokenizer {
    * @param {string} word
    */
   take(word) {
-    const pattern = /^[a-z]/.test(word) ? `${word}(?!${PLAIN})` : word.replace(/[()]/, "\\$&");
+    const pattern = /^[a-z]/.test(word) ? `${word}(?!${PLAIN})` : word.replace(/[()*]/, "\\$&");
     return this.match(`${pattern}[${SPACE}]*`) !== undefined;
   }
 
@@ -198,6 +201,13 @@ function single(input, depth) {
     return not(single(input, depth + 1));
   }
   input.at = begin;
+  if (input.take("*")) {
+    const negated = input.take("not");
+    input.expect("contains", "'contains' or 'not contains' after *");
+    /** @type {Test} */
+    const test = { kind: "contains", field: ANY_FIELD, part: textFor(ANY_FIELD, input) };
+    return negated ? not(test) : test;
+  }
   const named = input.field();
   const field = named.as === "" && input.take(":nocase") ? fieldOf(named.path, ":nocase") : named;
   if (input.take("is")) {

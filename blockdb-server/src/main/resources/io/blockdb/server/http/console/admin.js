@@ -11,6 +11,7 @@ import { explained } from "./text.js";
  * @typedef {object} Form
  * @property {string} title
  * @property {string} verb such as "Create the table"
+ * @property {string} [next] the first button of a form that always has a second step
  * @property {unknown} [content] the fields, or what the user must know
  * @property {(field: Field) => unknown[] | Promise<unknown[]>} [warnings] what cannot be undone. Unless all are falsy, the user
  *   must confirm them in a second step
@@ -36,7 +37,7 @@ export const change = (page, path, options) => page.db.request(path, { ...option
  * @param {Page} page
  * @param {Form} form
  */
-export function openForm(page, { title, verb, content, warnings = () => [], send, done }) {
+export function openForm(page, { title, verb, next = verb, content, warnings = () => [], send, done }) {
   /** @type {{field: Field, warnings: unknown[]} | undefined} The input that the user is asked to confirm. */
   let asked;
   let [busy, failure] = [false, ""];
@@ -79,14 +80,14 @@ export function openForm(page, { title, verb, content, warnings = () => [], send
         ${failure ? notice("bad", failure) : nothing}
         <p class="row">
           <button class="send" aria-disabled=${busy} @click=${once}>
-            ${busy ? html`<span class="spinner"></span>` : nothing}${asked ? `Yes, ${verb.toLowerCase()}` : verb}
+            ${busy ? html`<span class="spinner"></span>` : nothing}${asked ? `Yes, ${verb.toLowerCase()}` : next}
           </button>
           <button type="button" ?disabled=${busy} @click=${asked ? back : page.closeDialog}>${asked ? "Back" : "Cancel"}</button>
         </p>
       </form>`,
     );
     /** @type {HTMLElement | null} */ (
-      document.querySelector(asked ? "#warnings" : "dialog :is(input, select)")
+      document.querySelector(asked ? "#warnings" : "dialog :is(input, select, textarea)")
     )?.focus();
   };
   draw();

@@ -1,18 +1,20 @@
 // Loads the changes of a table between two moments, portion by portion, with their marks.
 
+import { fetchAllChanges } from "./change-export.js";
 import { Verdict } from "./client/index.js";
 import { parseAuthor } from "./client/verifier/author.js";
 import { checkedOf, checkList, completenessOf, notChecked, Pager, provedName, withProofs } from "./proofs.js";
 import { principalsOf } from "./revisions.js";
 
 /**
- * @typedef {import("./client/index.js").DiffOptions & {table: string}} Question
- * @typedef {import("./client/index.js").Entry} Entry
+ * @typedef {import("./change-export.js").Question & {table: string}} Question
  * @typedef {import("./client/index.js").RecordChange} RecordChange
  * @typedef {import("./marks.js").Check} Check
  * @typedef {import("./page.js").Page} Page
  * @typedef {import("./proofs.js").Source} Source
- * @typedef {RecordChange["events"][number] & {replaced?: Entry}} Step an event, with the value before it if that is known
+ * @typedef {{value: Uint8Array | null, state?: string, expiresAt?: number}} Value
+ * @typedef {Omit<RecordChange["events"][number], "entry"> & {entry?: Value, replaced?: Value}} Step an event, with the value
+ *   before it if that is known
  * @typedef {{change: RecordChange, steps: Step[], check: Check}} ChangeRow
  */
 
@@ -22,7 +24,6 @@ const SHOWN_AT_ONCE = 25;
  * The events of a record with their values. A plain answer has only three of the values.
  *
  * @param {RecordChange} change
- * @returns {Step[]}
  */
 function stepsOf({ before, previous, after, events, eventCount }) {
   let current = eventCount === events.length ? before : undefined;
@@ -50,9 +51,11 @@ export class ChangeList {
   /**
    * @param {Page} page
    * @param {Source} source
+   * @param {Question} question
    * @param {(verdict?: Verdict) => AsyncIterator<RecordChange, void>} changes
    */
-  constructor(page, source, changes) {
+  constructor(page, source, question, changes) {
+    this.question = question;
     this.#page = page;
     this.#source = source;
     this.#pager = new Pager(changes(source.states && this.#verdict));
@@ -61,15 +64,15 @@ export class ChangeList {
   /**
    * @param {Page} page
    * @param {Question} question
-   * @param {{complete?: boolean, keeps?: (change: RecordChange) => boolean}} options `complete` proves that nothing is missing,
-   *   which reads every record of the range
+   * @param {{complete?: boolean, keeps?: (change: RecordChange) => boolean, onGaps?: import("./search.js").Gaps["note"]}}
+   *   options `complete` proves that nothing is missing, which reads every record of the range
    */
-  static open(page, question, { complete, keeps = () => true }) {
+  static open(page, question, { complete, keeps = () => true, onGaps }) {
     return withProofs(page, async (source) => {
       const db = (complete && source.states) || source.db;
       const pageSize = complete ? undefined : SHOWN_AT_ONCE + 1;
-      const list = new ChangeList(page, source, async function* (verdict) {
-        for await (const change of db.diff({ ...question, pageSize, verdict, signal: page.signal })) {
+      const list = new ChangeList(page, source, question, async function* (verdict) {
+        for await (const change of db.diff({ ...question, pageSize, verdict, onGaps, signal: page.signal })) {
           if (keeps(change)) {
             yield change;
           }
@@ -80,6 +83,16 @@ export class ChangeList {
       return list;
     });
   }
+
+  /** All changes of the list. They are the server's word, unless all are on the screen. */
+  all = async () =>
+    this.more || this.#source.problem !== undefined
+      ? fetchAllChanges(this.#page, "diff", this.question)
+      : this.rows.map(({ change, steps }) => ({
+          ...change,
+          table: this.question.table,
+          events: change.events.map((event, i) => ({ ...event, authorName: steps[i].authorName })),
+        }));
 
   /** @param {string} author */
   async #nameOf(author) {

@@ -6,18 +6,22 @@ import { address } from "./page.js";
 import { inTurn } from "./proofs.js";
 import { unless } from "./server.js";
 import { counted, dayOf, digits, isoOf } from "./text.js";
+import { localTime, microsOf, momentOf } from "./zone.js";
 
 const MINUTE = 60_000_000;
 const FEW_ENTRIES = 20;
 
 /** @param {number} micros */
-const clockOf = (micros) => isoOf(micros).slice(11, 16);
+const clockOf = (micros) => localTime(micros).clock.slice(0, 5);
+
+/** @param {number} start of a bar, which is an hour off beyond a change to summer time */
+const middayOf = (start) => dayOf(start + 12 * 60 * MINUTE);
 
 /** `step` is the length of a bar in microseconds. */
 const SPANS = [
   { name: "hour", words: "Hour", bars: 30, step: 2 * MINUTE, label: clockOf },
   { name: "day", words: "Day", bars: 24, step: 60 * MINUTE, label: clockOf },
-  { name: "month", words: "Month", bars: 30, step: 24 * 60 * MINUTE, label: dayOf },
+  { name: "month", words: "Month", bars: 30, step: 24 * 60 * MINUTE, label: middayOf },
 ];
 
 export class Chart {
@@ -59,7 +63,8 @@ export class Chart {
       this.#span = SPANS.find(({ name }) => name === this.#page.params.get("span")) ?? SPANS[usual];
     }
     const { bars, step } = this.#span;
-    const starts = Array.from({ length: bars }, (_, i) => (Math.floor(now / step) - bars + 1 + i) * step);
+    const last = now - ((now - microsOf(momentOf(localTime(now).day, "00:00:00"))) % step);
+    const starts = Array.from({ length: bars }, (_, i) => last - (bars - 1 - i) * step);
     const edges = await Promise.all([
       ...starts.map((start) => this.#before.get(start) ?? this.#entriesBefore(start)),
       this.#entriesBefore(),
@@ -85,7 +90,7 @@ export class Chart {
     });
     return html`<section class="card" aria-labelledby="activity">
       <div class="title">
-        <div><h2 id="activity">Activity</h2><p class="soft">${bars.length > 0 ? total : "No figures yet"}</p></div>
+        <div><h2 id="activity">Writes</h2><p class="soft">${bars.length > 0 ? total : "No figures yet"}</p></div>
         <nav class="switch" aria-label="Period of the chart">
           ${SPANS.map(({ name, words }) => {
             const current = name === span.name && bars.length > 0 ? "true" : nothing;

@@ -1,9 +1,11 @@
 // Saves evidence files.
 
+import { toBase64 } from "./client/codec.js";
+import { startsWith } from "./client/reads.js";
 import { html } from "./lit/lit-html.js";
-import { action, download, stored } from "./parts.js";
+import { action, download, notice, stored } from "./parts.js";
 import { SEARCH_TIMEOUT } from "./server.js";
-import { counted } from "./text.js";
+import { counted, textOf } from "./text.js";
 
 /**
  * @typedef {import("./page.js").Page} Page
@@ -105,4 +107,52 @@ export function evidenceButton(page, selection) {
         sign: "save",
         primary: true,
       });
+}
+
+/** @type {(table: string, keys: Uint8Array[]) => Selection} The narrowest one with all these keys, which differ. */
+function selectionOf(table, [first, ...others]) {
+  let shared = first;
+  for (const key of others) {
+    while (!startsWith(key, shared) || textOf(shared) === undefined) {
+      shared = shared.subarray(0, -1);
+    }
+  }
+  return others.length === 0 ? { table, key: first } : { table, prefix: textOf(shared) };
+}
+
+/**
+ * The button that saves evidence for a list of changes. It first says what else each file has.
+ *
+ * @param {Page} page
+ * @param {() => Promise<{table: string, key: Uint8Array}[]>} all
+ */
+export function periodEvidenceButton(page, all) {
+  /** @type {(table: string, keys: Uint8Array[]) => unknown} */
+  const fileView = (table, keys) => {
+    const selection = selectionOf(table, keys);
+    const { key, prefix } = selection;
+    const records = prefix ? html`every record whose key begins with “${stored(prefix)}”` : "every record of the table";
+    const scope = key ? html`the record ${stored(key)}` : records;
+    const chosen = () => {
+      page.closeDialog();
+      page.act("Save evidence", () => (isSecureContext ? offer : offerUnchecked)(page, selection));
+    };
+    return html`<p>The list has ${counted(keys.length, "record")} of ${stored(table)}. The file has <strong>${scope}</strong>.</p>
+      <p><button type="button" @click=${chosen}>Save the file of ${stored(table)}</button></p>`;
+  };
+  const explain = async () => {
+    /** @type {Map<string, Map<string, Uint8Array>>} */
+    const tables = new Map();
+    for (const { table, key } of await all()) {
+      tables.set(table, (tables.get(table) ?? new Map()).set(toBase64(key), key));
+    }
+    page.dialog("The evidence covers more than this list", [
+      notice(
+        "warn",
+        "A file has whole histories, also outside your period and your filters. Whoever gets it can read all that.",
+      ),
+      [...tables].map(([table, keys]) => fileView(table, [...keys.values()])),
+    ]);
+  };
+  return action(page, "Save evidence", explain, { sign: "save", primary: true });
 }

@@ -1,28 +1,26 @@
-// The newest writes. The live feed only says which ledger to ask again, because its events lack the author.
+// The top of the list of activity, on the overview. The live feed only says when to ask again.
 
+import { activityRow } from "./activity-list.js";
+import { fetchChanges } from "./change-export.js";
 import { repeat } from "./lit/directives/repeat.js";
 import { html, nothing } from "./lit/lit-html.js";
-import { recordAddress } from "./page.js";
+import { address, recordAddress } from "./page.js";
 import { stored, time } from "./parts.js";
-import { proveListed } from "./proofs.js";
-import { byAuthor, naming, revisionOf } from "./revisions.js";
-import { explained } from "./text.js";
-
-/** @typedef {import("./revisions.js").Revision} Revision */
+import { byAuthor } from "./revisions.js";
+import { capital, explained } from "./text.js";
 
 const SHOWN = 6;
 
 /** The least time between two updates, in milliseconds. */
 const PAUSE = 2000;
 
-/** @param {Revision} revision */
-const placeOf = ({ ledger, sequence }) => `${ledger} ${sequence}`;
+/** @param {import("./activity-list.js").Change} change */
+const placeOf = ({ ledger, kind, events }) => `${ledger} ${events[0].sequence} ${kind}`;
 
 export class Latest {
-  /** @type {import("./proofs.js").Checked[] | undefined} */
+  /** @type {import("./activity-list.js").ActivityRow[] | undefined} */
   #shown;
-  /** @type {Set<string | undefined>} The ledgers that have something new. */
-  #changed = new Set();
+  #stale = false;
   #updating = false;
   #paused = false;
   #problem = "";
@@ -56,12 +54,8 @@ export class Latest {
       // First the feed, so that nothing falls between the list and it. Without a feed, the list is still shown.
       const feed = db.watch({ table: "*", values: false, signal });
       await feed.catch(() => {});
-      /** @type {{checkpoints: {ledger_id: string}[]}} */
-      const { checkpoints } = await db.request("ledger/checkpoints", { signal });
-      this.#changed = new Set(checkpoints.map(({ ledger_id }) => ledger_id));
       this.#update();
-      for await (const { ledgerId } of await feed) {
-        this.#changed.add(ledgerId);
+      for await (const _ of await feed) {
         this.#update();
       }
     } catch (error) {
@@ -73,14 +67,14 @@ export class Latest {
   }
 
   async #update() {
+    this.#stale = true;
     if (this.#updating) {
       return;
     }
     this.#updating = true;
-    while (this.#changed.size > 0 && !this.#paused && !this.#page.signal.aborted) {
-      const ledgers = [...this.#changed];
-      this.#changed.clear();
-      await Promise.all([this.#read(ledgers), this.#shown && this.#also()]).catch((error) => {
+    while (this.#stale && !this.#paused && !this.#page.signal.aborted) {
+      this.#stale = false;
+      await Promise.all([this.#read(), this.#shown && this.#also()]).catch((error) => {
         this.#problem = explained(error);
       });
       this.#page.redraw();
@@ -89,26 +83,11 @@ export class Latest {
     this.#updating = false;
   }
 
-  /** @param {(string | undefined)[]} ledgers */
-  async #read(ledgers) {
+  async #read() {
     const page = this.#page;
-    const named = await naming(page);
-    const known = new Map(this.#shown?.map((one) => [placeOf(one.revision), one]));
-    const all = new Map(this.#shown?.map(({ revision }) => [placeOf(revision), revision]));
-    for (const ledger of ledgers) {
-      /** @type {{ledger_id: string, entries: import("./revisions.js").Listed[]}} */
-      const recent = await page.db.request("ledger/recent", {
-        query: { ledger, limit: SHOWN, encoding: "base64" },
-        signal: page.signal,
-      });
-      for (const revision of recent.entries.map((entry) => named(revisionOf(entry, recent.ledger_id)))) {
-        all.set(placeOf(revision), revision);
-      }
-    }
-    const newest = [...all.values()]
-      .sort((one, other) => Number(other.timestamp) - Number(one.timestamp) || other.sequence - one.sequence)
-      .slice(0, SHOWN);
-    this.#shown = await Promise.all(newest.map((one) => known.get(placeOf(one)) ?? proveListed(page, one)));
+    const known = new Map(this.#shown?.map((row) => [placeOf(row.change), row]));
+    const { changes } = await fetchChanges(page, "activity", { keysOnly: true, pageSize: SHOWN });
+    this.#shown = await Promise.all(changes.map((one) => known.get(placeOf(one)) ?? activityRow(page, one, false)));
   }
 
   view() {
@@ -120,26 +99,29 @@ export class Latest {
     };
     const rows = repeat(
       this.#shown ?? [],
-      ({ revision }) => placeOf(revision),
-      ({ revision, check }) => html`<li>
+      ({ change }) => placeOf(change),
+      ({ change, step, check }) => html`<li>
         ${check.sign()}
         <div>
-          <a href=${recordAddress(revision)}>${stored(revision.key, 80)}</a>
+          <a href=${recordAddress(change)}>${stored(change.key, 80)}</a>
           <p class="soft">
-            ${revision.deleted ? "Deleted from" : "Written to"} ${stored(revision.table)} ${byAuthor(revision)}
-            · ${time(revision.timestamp ?? 0)}
+            ${capital(step.kind)} in ${stored(change.table)} ${byAuthor(step)} · ${time(step.timestamp)}
           </p>
         </div>
       </li>`,
     );
     return html`<section class="card" aria-labelledby="latest" aria-busy=${!this.#shown && !stopped}>
       <div class="title">
-        <div class="row"><h2 id="latest">Latest writes</h2>${stopped || !this.#shown ? nothing : html`<span class="tag live">live</span>`}</div>
+        <div class="row"><h2 id="latest">Latest activity</h2>${stopped || !this.#shown ? nothing : html`<span class="tag live">live</span>`}</div>
         <button type="button" class="plain" @click=${toggle}>${stopped ? "Resume" : "Pause"}</button>
       </div>
       ${this.#problem ? html`<p class="soft">The list has stopped. ${this.#problem}</p>` : nothing}
       ${this.#shown?.length === 0 ? html`<p class="empty">Nothing that you may see was written lately.</p>` : nothing}
       <ul class="latest">${rows}</ul>
+      <p class="row controls">
+        <a class="button" href=${address("activity")}>All activity</a>
+        <a class="button" href=${address("activity", { kind: "edited" })}>Corrections and deletions</a>
+      </p>
     </section>`;
   }
 }

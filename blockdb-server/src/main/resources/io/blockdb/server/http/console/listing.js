@@ -5,13 +5,14 @@ import { search, Verdict } from "./client/index.js";
 import { parseAt } from "./client/moment.js";
 import { Check, serversWord } from "./marks.js";
 import { checkedOf, checkList, completenessOf, Pager, unproved, withProofs } from "./proofs.js";
-import { searchOf, split } from "./query.js";
+import { searchOf } from "./query.js";
 import { naming, revisionOfEntry } from "./revisions.js";
+import { Gaps } from "./search.js";
 import { counted, digits } from "./text.js";
+import { unlessPresent } from "./zone.js";
 
 /**
  * @typedef {import("./client/index.js").Entry} Entry
- * @typedef {import("./client/index.js").Gap} Gap
  * @typedef {import("./page.js").Page} Page
  * @typedef {import("./proofs.js").Source} Source
  * @typedef {import("./query.js").Query} Query
@@ -26,8 +27,8 @@ const LOADED_AT_ONCE = 1000;
 
 /** The most that the browser loads to search within a prefix, and to write CSV. */
 const SEARCHED_MAX = 10_000;
-const EXPORTED_MAX = 100_000;
-const BYTES_MAX = 128 << 20;
+export const EXPORTED_MAX = 100_000;
+export const BYTES_MAX = 128 << 20;
 
 /** The most receipts that the browser fetches to search a table that is not proved. */
 const RECEIPTS_MAX = 1000;
@@ -99,8 +100,7 @@ export class Listing {
   count;
   /** @type {{count: number, more: boolean, busy: boolean} | undefined} Otherwise what the server has counted so far. */
   serverCount;
-  /** @type {Map<string, number>} For some fields, at least how many records have no usable value. */
-  gaps = new Map();
+  gaps = new Gaps();
   #page;
   #source;
   #table;
@@ -233,7 +233,7 @@ export class Listing {
    * @param {number} pageSize
    */
   #asked(pageSize) {
-    const [table, at, { signal }] = [this.#table.name, this.#query.at || undefined, this.#page];
+    const [table, at, { signal }] = [this.#table.name, unlessPresent(this.#query.at), this.#page];
     const checked = this.#source.problem === undefined ? { verdict: this.#verdict } : { authors: true };
     const sinceExpired = parseAt(at).micros !== undefined || undefined;
     return { table, at, sinceExpired, pageSize, signal, ...checked };
@@ -244,14 +244,6 @@ export class Listing {
     const fits = new TextEncoder().encode(this.#query.prefix).length <= 2 * BOUND_BYTES_MAX;
     return this.#table.proved && fits ? this.#source.states : undefined;
   }
-
-  /** @param {Gap[]} gaps */
-  #noteGaps = (gaps) => {
-    for (const { field: name, missing, unreadable } of gaps) {
-      const { field } = split(name);
-      this.gaps.set(field, Math.max(missing + unreadable, this.gaps.get(field) ?? 0));
-    }
-  };
 
   /**
    * The records of the list, in its order.
@@ -304,7 +296,7 @@ export class Listing {
   async *#searchOnServer(pageSize) {
     const { db } = this.#source;
     const { where, order } = this.#search;
-    const asked = { ...this.#asked(pageSize), onGaps: this.#noteGaps };
+    const asked = { ...this.#asked(pageSize), onGaps: this.gaps.note };
     const seen = new Set();
     for await (const entry of db.find({ ...asked, where, order })) {
       seen.add(toBase64(entry.key));
@@ -328,7 +320,7 @@ export class Listing {
       this.#source = unproved(`This table is not proved, so the browser checks a search of at most ${most}.`);
     }
     const { entries, groups, gaps } = await search(await load(this.#states() ?? this.#source.db), this.#search);
-    this.#noteGaps(gaps);
+    this.gaps.note(gaps);
     this.count = entries.length;
     if (this.#search.sum || this.#search.groupBy) {
       const whole = this.#completeness();
@@ -368,7 +360,7 @@ export class Listing {
       groupBy,
       sum,
       verify: false,
-      onGaps: this.#noteGaps,
+      onGaps: this.gaps.note,
     };
     const groups = [];
     for await (const group of this.#source.db.groups(asked)) {

@@ -13,6 +13,7 @@ import { connect, logOut, whoAmI } from "./server.js";
 import { onLoginElsewhere } from "./session.js";
 import { explained } from "./text.js";
 import { contradiction, isPinned, openTrust, PLAIN_HTTP } from "./trust.js";
+import { chooseZone, ZONES, zone } from "./zone.js";
 
 /**
  * @typedef {import("./server.js").User} User
@@ -29,6 +30,7 @@ const ADMIN = { section: "Admin", unmarked: true, allowed: (user) => user.isAdmi
 /** @type {[string, Route][]} */
 const ROUTES = [
   ["", { section: "Overview", load: () => import("./overview.js") }],
+  ["activity", { section: "Activity", load: () => import("./activity.js"), allowed: (user) => user.sees() }],
   ["tables", { section: "Browse", load: () => import("./tables.js"), unmarked: true, allowed: (user) => user.sees() }],
   ["table", { section: "Browse", load: () => import("./table.js"), allowed: (user) => user.sees() }],
   ["changes", { section: "Browse", load: () => import("./changes.js"), allowed: (user) => user.sees() }],
@@ -99,6 +101,15 @@ function account({ who }) {
     <button type="button" @click=${leave}>Log out</button>`;
 }
 
+function zoneButton() {
+  const other = ZONES.find((one) => one !== zone);
+  const choose = () => {
+    chooseZone(other ?? zone);
+    visit();
+  };
+  return other && html`<button type="button" class="link" @click=${choose}>Show them in ${other}</button>`;
+}
+
 function draw() {
   const { user, dialog, failure } = shown;
   const dismiss = () => {
@@ -120,7 +131,7 @@ function draw() {
         ${failure ? html`<div class="toast">${notice("bad", failure)}${dismissing}</div>` : nothing}
       </main>
       <footer class="within">
-        <a href="check">Check a file</a><a href="docs">HTTP interface</a><span>All times are in UTC.</span>
+        <a href="check">Check a file</a><a href="docs">HTTP interface</a><span>All times are in ${zone}. ${zoneButton()}</span>
       </footer>
       <dialog aria-labelledby="dialog-title" closedby="any" @close=${emptyDialog}>
         <div class="title">

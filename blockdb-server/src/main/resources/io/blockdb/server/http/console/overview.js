@@ -2,7 +2,6 @@
 
 import { Chart } from "./chart.js";
 import { parseTime } from "./client/find/times.js";
-import { Corrections } from "./corrections.js";
 import { dutiesCard } from "./duties.js";
 import { Latest } from "./latest.js";
 import { html, nothing } from "./lit/lit-html.js";
@@ -149,7 +148,6 @@ export async function open(page) {
   const chart = new Chart(page, health.clock.time);
   const charted = inBackground(chart.update());
   const latest = user.sees() ? new Latest(page, () => charted.then(() => chart.update())) : undefined;
-  const corrections = user.sees() ? new Corrections(page, health.clock.time) : undefined;
 
   const verify = async () => {
     /** @type {Report} */
@@ -191,7 +189,6 @@ export async function open(page) {
       ${onward ? nothing : notice("info", "You have no role yet. The administrator of this database can give you one.")}
       ${cluster?.healthy === false ? cluster.card : nothing}
       ${dutyFails ? dutiesCard(duties) : nothing}
-      ${corrections?.view()}
       <div class="halves">${chart.view()}${latest?.view()}</div>
       ${cluster?.healthy ? cluster.card : nothing}
       ${dutyFails ? nothing : dutiesCard(duties)}`;

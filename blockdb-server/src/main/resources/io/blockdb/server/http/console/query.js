@@ -8,7 +8,8 @@ import { quote } from "./client/index.js";
  * @typedef {{field: string, test: string, value: string}} Filter `test` is a name in TESTS
  * @typedef {object} Query
  * @property {string} prefix
- * @property {string} at a date or a time in UTC; empty for the present
+ * @property {string} text that any field must contain
+ * @property {string} at a date in UTC, or a time; empty for the present
  * @property {Filter[]} filters
  * @property {string} sort a field, perhaps with :number or :time; empty for the key
  * @property {boolean} descending
@@ -75,6 +76,7 @@ export function queryOf(params) {
   const [tests, values] = [params.getAll("test"), params.getAll("value")];
   return {
     prefix: one("prefix"),
+    text: one("text").trim(),
     at: one("at"),
     filters: params.getAll("field").map((field, i) => ({ field, test: tests[i] ?? "", value: values[i] ?? "" })),
     sort: one("sort"),
@@ -93,8 +95,9 @@ export function queryOf(params) {
  */
 export function paramsOf(table, { filters, columns, ...others }) {
   return new URLSearchParams([
-    ["table", table],
-    ...Object.entries(others).flatMap(([name, value]) => (value ? [[name, value === true ? "yes" : value]] : [])),
+    ...Object.entries({ table, ...others }).flatMap(([name, value]) =>
+      value ? [[name, value === true ? "yes" : value]] : [],
+    ),
     ...filters.flatMap(({ field, test, value }) => Object.entries({ field, test, value })),
     ...columns.map((field) => ["column", field]),
   ]);
@@ -133,12 +136,13 @@ export function conditionOf({ field, test, value }, nocase) {
  *
  * @param {Query} query
  */
-export function searchOf({ filters, sort, descending, group, sum, nocase }) {
+export function searchOf({ text, filters, sort, descending, group, sum, nocase }) {
   if ([split(sort).field, split(group).field, sum].some((field) => field !== "" && !FIELD.test(field))) {
     throw new Error("a field in the address is damaged: choose it again");
   }
+  const anywhere = text ? [`* contains ${quote(text)}`] : [];
   return {
-    where: filters.map((filter) => conditionOf(filter, nocase)).join(" and ") || undefined,
+    where: [...filters.map((filter) => conditionOf(filter, nocase)), ...anywhere].join(" and ") || undefined,
     order: sort ? sort + (descending ? ":desc" : "") : undefined,
     groupBy: group || undefined,
     sum: sum ? sum + ":number" : undefined,

@@ -1,6 +1,9 @@
 // One record: what it has now, and who changed what and when.
 
+import { formButton } from "./admin.js";
 import { startsWith } from "./client/reads.js";
+import { correctionForm } from "./correct.js";
+import { offerErasure } from "./erase.js";
 import { evidenceButton } from "./evidence.js";
 import { leavesIn } from "./fields.js";
 import { History } from "./history.js";
@@ -138,6 +141,25 @@ function present({ changes, more, present: read, check }) {
   </section>`;
 }
 
+/**
+ * The buttons that change the record, as far as the user and the table allow that.
+ *
+ * @param {Page} page
+ * @param {import("./revisions.js").Table} table
+ * @param {History} history
+ * @param {boolean} held
+ */
+function editButtons(page, table, history, held) {
+  const { changes, more } = history;
+  const newest = (more ? history.present : changes.at(-1))?.revision;
+  const text = newest?.value && !hasExpired(newest, Date.now() * 1000) ? textOf(newest.value) : undefined;
+  const corrects = table.policy === "versioned" && !table.name.startsWith("_") && page.user.writes(table.name);
+  const erases =
+    table.erasable && page.user.isAdmin && !held && (more || changes.some(({ revision }) => revision.value));
+  return html`${corrects && newest && text !== undefined ? formButton(page, correctionForm(page, newest, text)) : nothing}
+    ${erases ? action(page, "Erase a value", () => offerErasure(page, table, history)) : nothing}`;
+}
+
 /** @type {import("./page.js").Open} */
 export async function open(page) {
   const { params, user } = page;
@@ -150,7 +172,7 @@ export async function open(page) {
     [name, address("table", { table: name })],
   ];
   if (!isSecureContext && !user.reads(name)) {
-    const changes = address("changes", { table: name, prefix: textOf(key), kind: "all" });
+    const changes = address("changes", { table: name, prefix: textOf(key) });
     const text = html`This history needs the role reader, or HTTPS. <a href=${changes}>See who has changed the record</a>`;
     return () => html`${heading(stored(key), { above })}${notice("info", text)}`;
   }
@@ -162,7 +184,11 @@ export async function open(page) {
   }
   const whole = user.reads(name) || table.proved;
   const holding = holds.filter((hold) => hold.table === name && startsWith(key, hold.prefix));
-  return () => html`${heading(stored(key), { above, actions: whole ? evidenceButton(page, { table: name, key }) : undefined })}
+  const actions = () => [
+    editButtons(page, table, history, holding.length > 0),
+    evidenceButton(page, { table: name, key }),
+  ];
+  return () => html`${heading(stored(key), { above, actions: whole ? actions() : undefined })}
     ${holding.map((hold) =>
       notice(
         "info",

@@ -1,17 +1,64 @@
-// The controls above a table. Each one changes the address, and the page follows that.
+// The controls above a list. Each one changes the address, and the page follows that.
 
 import { labelOf } from "./fields.js";
 import { live } from "./lit/directives/live.js";
 import { html, nothing } from "./lit/lit-html.js";
-import { checkbox, icon, stored, submitted } from "./parts.js";
+import { checkbox, icon, notice, stored, submitted } from "./parts.js";
+import { Pager } from "./proofs.js";
 import { conditionOf, split, TESTS } from "./query.js";
-import { shortened, visible } from "./text.js";
+import { counted, shortened, visible } from "./text.js";
+import { inputOf, localTime, momentOf, zone } from "./zone.js";
 
 /**
  * @typedef {import("./fields.js").Column} Column
  * @typedef {import("./query.js").Query} Query
  * @typedef {(changes: Partial<Query>) => void} Go
  */
+
+/** How many records are read to find the fields of a table. */
+const SAMPLE = 25;
+
+/**
+ * Some records whose fields the controls offer. No mark covers them, and without them the page still works.
+ *
+ * @param {import("./page.js").Page} page
+ * @param {string} table
+ * @param {string} prefix
+ */
+export function sampleOf({ db, signal }, table, prefix) {
+  const first = new Pager(db.scan({ table, prefix, pageSize: SAMPLE + 1, signal }));
+  return first.take(SAMPLE, async (entry) => entry).catch(() => []);
+}
+
+/** The fields that a search could not read everywhere. */
+export class Gaps {
+  /** @type {Map<string, number>} At least how often. */
+  #counts = new Map();
+
+  /** @param {import("./client/index.js").Gap[]} gaps */
+  note = (gaps) => {
+    for (const { field: name, missing, unreadable } of gaps) {
+      const { field } = split(name);
+      this.#counts.set(field, Math.max(missing + unreadable, this.#counts.get(field) ?? 0));
+    }
+  };
+
+  /** @param {"record" | "value"} noun what was searched */
+  view(noun) {
+    return [...this.#counts].map(([field, count]) => {
+      const lack =
+        field === "*"
+          ? "no fields that could be searched, such as an erased value or plain text."
+          : html`nothing usable in the field “${stored(labelOf(field))}”. A filter or a sum of this field leaves
+              such ${noun}s out${noun === "record" ? ", and an order puts them last" : ""}.`;
+      return notice("warn", html`At least ${counted(count, `${noun} has`, `${noun}s have`)} ${lack}`);
+    });
+  }
+}
+
+/** @type {(label: string, name: string, value: string) => unknown} */
+export const searchField = (label, name, value) =>
+  html`<label>${label} <input name=${name} type="search" .value=${value} autocapitalize="none" spellcheck="false" /></label>`;
 
 /** @param {string} name such as `date:month` */
 export function groupLabel(name) {
@@ -39,29 +86,29 @@ function choice(label, options, chosen, choose) {
 }
 
 /**
- * What the user has entered as prefix and date. Every other control applies that too, so the form never says something else than
+ * What the user has entered as text, prefix and date. Every other control applies that too, so the form never says something else than
  * the list below it.
  *
  * @returns {Partial<Query>}
  */
 export function typedIn() {
   const data = new FormData(document.forms.namedItem("keys") ?? undefined);
-  const [prefix, day, time] = ["prefix", "day", "time"].map((name) => String(data.get(name) ?? ""));
-  return { prefix, at: day && time ? `${day}T${time.padEnd(8, ":00")}Z` : day };
+  const [text, prefix, day, time] = ["text", "prefix", "day", "time"].map((name) => String(data.get(name) ?? ""));
+  return { text, prefix, at: momentOf(day, time ? time.padEnd(8, ":00") : undefined) };
 }
 
 /**
  * @param {Query} query
  * @param {Go} go
+ * @param {boolean} readable
  */
-function keysAndDate({ prefix, at }, go) {
-  const today = new Date().toISOString().slice(0, 10);
+export function recordsForm({ text, prefix, at }, go, readable) {
+  const { day, clock } = inputOf(at);
   return html`<form name="keys" class="fields" role="search" autocomplete="off" @submit=${submitted(() => go({}))}>
-    <label class="wide">
-      Key begins with <input name="prefix" type="search" .value=${prefix} autocapitalize="none" spellcheck="false" />
-    </label>
-    <label>As it was on <input name="day" type="date" .value=${at.slice(0, 10)} max=${today} /></label>
-    ${at ? html`<label>at (UTC) <input name="time" type="time" step="1" .value=${at.slice(11, 19)} /></label>` : nothing}
+    ${readable || text ? searchField("Any field contains", "text", text) : nothing}
+    ${searchField("Key begins with", "prefix", prefix)}
+    <label>As it was on <input name="day" type="date" .value=${day} max=${localTime().day} /></label>
+    ${at ? html`<label>at (${zone}) <input name="time" type="time" step="1" .value=${clock} /></label>` : nothing}
     <button>Search</button>
   </form>`;
 }
@@ -100,8 +147,9 @@ export function columnChooser(page, all, shown, go) {
  * @param {Query} query
  * @param {Column[]} columns the fields to offer
  * @param {Go} go
+ * @param {{form: unknown, groups?: boolean}} options the form above the filters, and whether the totals can have groups
  */
-export function searchView(page, query, columns, go) {
+export function searchView(page, query, columns, go, options) {
   const fields = columns.filter(({ field }) => field !== "");
   /** @type {{column: Column, test: string, value: string} | undefined} The filter that the user is building. */
   let draft;
@@ -188,7 +236,7 @@ export function searchView(page, query, columns, go) {
     .map((name) => [name, groupLabel(name)]);
 
   return () => html`<section class="card" aria-label="Search">
-    ${keysAndDate(query, go)}
+    ${options.form}
     ${
       fields.length + chips.length === 0 && !query.sum && !query.group
         ? nothing
@@ -200,7 +248,7 @@ export function searchView(page, query, columns, go) {
             </div>
             <div class="row">
               ${choice("Add up", [["", "nothing"], ...sums], query.sum, (sum) => go({ sum }))}
-              ${choice("Group by", [["", "nothing"], ...groups], query.group, (group) => go({ group }))}
+              ${options.groups ? choice("Group by", [["", "nothing"], ...groups], query.group, (group) => go({ group })) : nothing}
             </div>
           </div>`
     }

@@ -20,12 +20,23 @@ import {
   submitted,
   time,
 } from "./parts.js";
-import { Pager } from "./proofs.js";
 import { paramsOf, queryOf, searchOf, split, typed } from "./query.js";
 import { authorOf, authorText, holdsOf, tableNamed } from "./revisions.js";
-import { columnChooser, groupLabel, hasTextFilter, searchView, typedIn } from "./search.js";
+import { columnChooser, groupLabel, hasTextFilter, recordsForm, sampleOf, searchView, typedIn } from "./search.js";
 import { tableHeading } from "./table-heading.js";
-import { counted, dayOf, digits, explained, grouped, isoOf, lengthOf, textOrHex, timeOf, visible } from "./text.js";
+import {
+  counted,
+  dayOf,
+  digits,
+  explained,
+  grouped,
+  isoOf,
+  lengthOf,
+  momentInWords,
+  textOrHex,
+  visible,
+} from "./text.js";
+import { unlessPresent } from "./zone.js";
 
 /**
  * @typedef {import("./fields.js").Column} Column
@@ -39,9 +50,6 @@ const COLUMNS_EXPORTED = 1000;
 
 /** So many columns fit side by side on paper. With more, a record takes several lines. */
 const COLUMNS_PRINTED = 10;
-
-/** How many records are read to find the fields of a table. */
-const SAMPLE = 25;
 
 /** @type {(all: Column[], query: Query) => Column[]} */
 const chosen = (all, { columns }) => all.filter(({ field }) => columns.length === 0 || columns.includes(field));
@@ -189,7 +197,7 @@ const printClass = (columns) => (columns.length > COLUMNS_PRINTED ? "wrapped" : 
  * @type {(page: Page, table: string, query: Query) => Promise<ChangeList>}
  */
 function deletedOf(page, table, query) {
-  const asked = { table, prefix: query.prefix || undefined, to: query.at || undefined, where: searchOf(query).where };
+  const asked = { table, prefix: query.prefix || undefined, to: unlessPresent(query.at), where: searchOf(query).where };
   return ChangeList.open(page, { ...asked, kinds: ["deleted"] }, { keeps: ({ kind }) => kind === "deleted" });
 }
 
@@ -230,7 +238,7 @@ function lookUp(table) {
   return html`<form class="card" @submit=${submit}>
     <p>
       Without values, this list needs a proved table, and a page from HTTPS or localhost. Instead you can see
-      <a href=${address("changes", { table, kind: "all" })}>all keys with their changes</a>, or look up one key.
+      <a href=${address("changes", { table })}>all keys with their changes</a>, or look up one key.
     </p>
     <div class="fields">
       <label class="wide">Key <input name="key" required spellcheck="false" /></label>
@@ -239,46 +247,20 @@ function lookUp(table) {
   </form>`;
 }
 
-/** @param {[string, number]} gap */
-function gapNotice([field, count]) {
-  return notice(
-    "warn",
-    html`At least ${counted(count, "record has", "records have")} no usable value in the field “${stored(labelOf(field))}”.
-      A filter or a sum of this field leaves such records out, and an order puts them last.`,
-  );
-}
-
 /**
  * @param {string} table
  * @param {Query} query
  */
 function pastNotice(table, query) {
   const { at } = query;
-  const { heights, micros: exact } = parseAt(at);
-  if (!heights && exact === undefined) {
+  const { heights, micros } = parseAt(unlessPresent(at));
+  if (!heights && micros === undefined) {
     return nothing;
   }
-  const micros = Number(exact);
-  const when = heights
-    ? `after block ${at}, without records that have expired since`
-    : at.length > 10
-      ? `on ${timeOf(micros)}`
-      : `at the end of ${dayOf(micros)}`;
+  const when = heights ? `after block ${at}, without records that have expired since` : `at ${momentInWords(at)}`;
   const text = html`This is the table as it was ${when}.
     <a href=${address("table", paramsOf(table, { ...query, at: "" }))}>Show the present</a>`;
   return notice("info", text, "clock");
-}
-
-/**
- * Some records whose fields the controls offer. No mark covers them, and without them the page still works.
- *
- * @param {Page} page
- * @param {string} table
- * @param {string} prefix
- */
-function sampleOf({ db, signal }, table, prefix) {
-  const first = new Pager(db.scan({ table, prefix, pageSize: SAMPLE + 1, signal }));
-  return first.take(SAMPLE, async (entry) => entry).catch(() => []);
 }
 
 /** @type {import("./page.js").Open} */
@@ -305,7 +287,10 @@ export async function open(page) {
   const deleted = listing && query.deleted ? await deletedOf(page, name, query).catch(explained) : undefined;
   const gone = () => (typeof deleted === "object" ? deleted.rows.map((row) => deletedRow(name, row, readable)) : []);
   const known = () => columnsOf([...[...(listing?.rows ?? []), ...gone()].map(({ revision }) => revision), ...sample]);
-  const search = searchView(page, query, known().slice(0, COLUMNS_SHOWN), go);
+  const search = searchView(page, query, known().slice(0, COLUMNS_SHOWN), go, {
+    form: recordsForm(query, go, readable),
+    groups: true,
+  });
 
   /** @param {Listing} shown */
   const records = (shown) => {
@@ -317,7 +302,7 @@ export async function open(page) {
     const hidden = counted(all.length - COLUMNS_SHOWN, "more field");
     const mark = rows.length > 0 || shown.check?.finding.state !== "partly" ? shown.check?.mark() : nothing;
     const save = async () => saveRecords(name, await shown.all(), query);
-    return html`${[...shown.gaps].map(gapNotice)}
+    return html`${shown.gaps.view("record")}
       ${shown.totals ? totalsCard(name, query, shown.totals) : nothing}
       ${typeof deleted === "object" ? deletedCard(page, deleted, gone(), columns) : deleted && notice("bad", deleted)}
       <section class="card records ${printClass(columns)}" aria-labelledby="count">

@@ -1,7 +1,8 @@
-// Turns bytes, times and numbers into text for people. Times are in UTC, so that two people see the same.
+// Turns bytes, times and numbers into text for people.
 
 import { RefusedError, UnreachableError } from "./client/index.js";
 import { hex } from "./client/verifier/bytes.js";
+import { inputOf, localTime, microsOf } from "./zone.js";
 
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
@@ -73,12 +74,21 @@ export const isoOf = (micros) => new Date(Math.floor(micros / 1000)).toISOString
 
 /** @param {number} micros */
 export function dayOf(micros) {
-  const date = new Date(Math.floor(micros / 1000));
-  return `${date.getUTCDate()} ${MONTHS[date.getUTCMonth()]} ${date.getUTCFullYear()}`;
+  const [year, month, day] = localTime(micros).day.split("-").map(Number);
+  return `${day} ${MONTHS[month - 1]} ${year}`;
 }
 
 /** @param {number} micros */
-export const timeOf = (micros) => `${dayOf(micros)}, ${isoOf(micros).slice(11, 19)} UTC`;
+export function timeOf(micros) {
+  const { clock, offset } = localTime(micros);
+  return `${dayOf(micros)}, ${clock} UTC${offset}`;
+}
+
+/** @param {string} moment of an address */
+export function momentInWords(moment) {
+  const { day, clock } = inputOf(moment);
+  return !day ? `block ${moment}` : clock ? timeOf(microsOf(moment)) : `the end of ${dayOf(microsOf(moment))}`;
+}
 
 /** @param {string} text */
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);

@@ -1,0 +1,108 @@
+// Loads the entries of all tables, the newest first. The server chooses them, and a receipt proves each one.
+
+import { fetchAllChanges, fetchChanges } from "./change-export.js";
+import { reportGaps } from "./client/reads.js";
+import { Check, Mismatch, worstOf } from "./marks.js";
+import { proveListed } from "./proofs.js";
+import { Gaps } from "./search.js";
+
+/**
+ * @typedef {import("./page.js").Page} Page
+ * @typedef {import("./change-export.js").Change & {ledger: string}} Change
+ * @typedef {{change: Change, step: import("./change-list.js").Step, check: Check}} ActivityRow
+ */
+
+const SHOWN_AT_ONCE = 25;
+
+/** @param {import("./proofs.js").Checked} checked */
+const shownOf = ({ revision: { value = null, withheld, expiresAt } }) => ({
+  value,
+  expiresAt,
+  state: withheld ? "withheld" : undefined,
+});
+
+/**
+ * Replaces what the server has listed with what the receipts say.
+ *
+ * @param {Page} page
+ * @param {Change} change
+ * @param {boolean} showsValue
+ * @returns {Promise<ActivityRow>}
+ */
+export async function activityRow(page, change, showsValue) {
+  const { table, key, ledger, before, after } = change;
+  const [event] = change.events;
+  const { kind } = event;
+  /** @type {(sequence: number, entry: typeof before) => ReturnType<typeof proveListed>} */
+  const prove = (sequence, entry) => {
+    const listed = { ...entry, ...event, table, key, ledger, sequence, withheld: entry?.state === "withheld" };
+    return proveListed(page, { ...listed, deleted: kind === "deleted" }, { showsValue });
+  };
+  const [written, replaced] = await Promise.all([
+    prove(event.sequence, after),
+    showsValue && before && kind !== "erased" ? prove(before.sequence, before) : undefined,
+  ]);
+  const own = kind === "erased" ? written.erasure : written;
+  const check = new Check(page, async () => {
+    const worst = worstOf(await Promise.all([own, written, replaced].flatMap((one) => one?.check.done ?? [])));
+    if (written.revision.deleted !== (kind === "deleted") || (replaced?.revision.sequence ?? -1) >= event.sequence) {
+      throw new Mismatch(`the receipt of entry ${event.sequence} shows another change than the server has listed`);
+    }
+    if (!own && !worst.problem) {
+      return { state: "unchecked", label: "The server’s word", problem: "The server does not prove this erasure." };
+    }
+    return { ...worst, open: [...(worst.open ?? []), "Which entry of the record came just before this one."] };
+  });
+  const { author, authorName, timestamp = 0 } = own?.revision ?? event;
+  const values = { entry: shownOf(written), replaced: replaced && shownOf(replaced) };
+  return { change, check, step: { ...event, author, authorName, timestamp, ...values } };
+}
+
+export class ActivityList {
+  /** @type {ActivityRow[]} */
+  rows = [];
+  more = true;
+  /** How many entries of the period the server has passed, and how many are left. */
+  examined = 0;
+  remaining = 0;
+  gaps = new Gaps();
+  #page;
+  #question;
+  #wanted;
+
+  /**
+   * @param {Page} page
+   * @param {import("./change-export.js").Question} question
+   */
+  constructor(page, question) {
+    this.#page = page;
+    this.#question = question;
+    this.#wanted = page.lengths.get("activity") ?? SHOWN_AT_ONCE;
+  }
+
+  /** Whether the search has neither filled the page nor reached its end. */
+  get isShort() {
+    return this.more && this.rows.length < this.#wanted;
+  }
+
+  /** Asks the server once. It answers after a bounded amount of work, perhaps without a row. */
+  async advance() {
+    const page = this.#page;
+    this.#wanted += this.isShort ? 0 : SHOWN_AT_ONCE;
+    page.lengths.set("activity", this.#wanted);
+    const pageSize = Math.min(this.#wanted - this.rows.length, 1000);
+    const { changes, answer, cursor } = await fetchChanges(page, "activity", { ...this.#question, pageSize });
+    this.rows.push(...(await Promise.all(changes.map((one) => activityRow(page, one, page.user.reads(one.table))))));
+    this.#question = { ...this.#question, cursor };
+    this.more = cursor !== undefined;
+    this.examined += answer.count("examined");
+    this.remaining = answer.count("remaining");
+    reportGaps(answer, { onGaps: this.gaps.note });
+  }
+
+  /** The rows and all that follow them, as the server lists them. */
+  all = async () => [
+    ...this.rows.map(({ change }) => change),
+    ...(this.more ? await fetchAllChanges(this.#page, "activity", this.#question) : []),
+  ];
+}

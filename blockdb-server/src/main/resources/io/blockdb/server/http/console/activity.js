@@ -1,0 +1,105 @@
+// Who did what, across all tables.
+
+import { ActivityList } from "./activity-list.js";
+import { changeTotals, csvButton } from "./change-export.js";
+import { changeSearch, questionOf } from "./change-search.js";
+import { periodEvidenceButton } from "./evidence.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { recordAddress } from "./page.js";
+import { heading, notice, selectField, stored } from "./parts.js";
+import { inTurn } from "./proofs.js";
+import { tablesOf } from "./revisions.js";
+import { sampleOf, searchField } from "./search.js";
+import { stepView } from "./steps.js";
+import { counted, digits, explained } from "./text.js";
+
+/** @typedef {import("./page.js").Page} Page */
+
+/** The filters offer the fields of so many tables, and those of the first rows. */
+const TABLES_SAMPLED = 20;
+
+/** @type {(page: Page, row: import("./activity-list.js").ActivityRow) => unknown} */
+const rowView = ({ user }, { change, step, check }) => html`<li>
+  <div class="row">
+    ${check.sign()}
+    <div><h3><a href=${recordAddress(change)}>${stored(change.key, 200)}</a></h3><p class="soft">in ${stored(change.table)}</p></div>
+  </div>
+  <ol>${stepView(step, user.reads(change.table))}</ol>
+</li>`;
+
+/**
+ * Goes on searching until the page is full, and returns the view of the progress. One button stops and continues, so it keeps
+ * the focus.
+ *
+ * @param {Page} page
+ * @param {ActivityList} list
+ */
+function keepSearching(page, list) {
+  let running = false;
+  const toggle = () => {
+    running = !running;
+    page.redraw();
+    page.act("search", async () => {
+      try {
+        do {
+          await list.advance();
+          page.redraw();
+        } while (running && list.isShort);
+      } finally {
+        running = false;
+      }
+    });
+  };
+  if (list.isShort) {
+    toggle();
+  }
+  return () => html`<p class="row" aria-busy=${page.isBusy("search")}>
+    <button type="button" @click=${toggle}>${running ? "Stop" : list.isShort ? "Continue the search" : "Show more"}</button>
+    <progress aria-label="Progress of the search" value=${list.examined} max=${list.examined + list.remaining}></progress>
+    <span class="soft">Searched ${digits(list.examined)} of ${digits(list.examined + list.remaining)} entries</span>
+  </p>`;
+}
+
+/** @param {Page} page */
+async function openList(page) {
+  const question = questionOf(page.params);
+  const kinds = question.kinds?.filter((kind, _, all) => kind !== "expired" || all.length === 1);
+  const list = new ActivityList(page, { ...question, kinds });
+  await list.advance();
+  return list;
+}
+
+/** @type {import("./page.js").Open} */
+export async function open(page) {
+  const { params, user } = page;
+  const [table, author] = [params.get("table") ?? "", params.get("author") ?? ""];
+  const [tables, list] = await Promise.all([tablesOf(page), openList(page).catch(explained)]);
+  const names = tables.map(({ name }) => name);
+  const sampled = (table ? [table] : names).filter((name) => user.reads(name)).slice(0, TABLES_SAMPLED);
+  const samples = await Promise.all(sampled.map((name) => inTurn(() => sampleOf(page, name, ""))));
+  const shown =
+    typeof list === "string" ? [] : list.rows.flatMap(({ step }) => [step.entry ?? {}, step.replaced ?? {}]);
+  const options = [...new Set(["", ...names, table])].map((name) => [name, name || "all tables"]);
+  const fields = [searchField("By the user", "author", author), selectField("Table", "table", options, table)];
+  const search = changeSearch(page, "activity", fields, [...shown, ...samples.flat()]);
+  const below = "Who did what, in all tables that you may see. The newest comes first.";
+  if (typeof list === "string") {
+    return () => html`${heading("Activity", { below })}${search()}${notice("bad", list)}`;
+  }
+  const totals = changeTotals(page, list.all);
+  const progress = keepSearching(page, list);
+  const hint = author ? "A name must match exactly, also in upper and lower case." : "";
+  return () => html`${heading("Activity", { below, actions: list.rows.length > 0 && periodEvidenceButton(page, list.all) })}
+    ${search()}${list.gaps.view("value")}${totals()}
+    <section class="card" aria-labelledby="count">
+      <div class="title">
+        <div>
+          <h2 id="count" aria-live="polite">${counted(list.rows.length, "entry", "entries")}${list.more ? " so far" : ""}</h2>
+          <p class="soft">Nothing proves that this list is complete. A key leads to its history, and a mark to its receipt.</p>
+        </div>
+        ${list.rows.length > 0 ? csvButton(page, list.all) : nothing}
+      </div>
+      ${list.rows.length > 0 ? html`<ul class="changes">${list.rows.map((row) => rowView(page, row))}</ul>` : nothing}
+      ${list.more ? progress() : list.rows.length === 0 ? html`<p class="empty">The server has found no such entry. ${hint}</p>` : nothing}
+    </section>`;
+}

@@ -1,0 +1,175 @@
+// What an auditor takes away from a list of changes: the sums before and after, and CSV.
+
+import { Fields, toBase64 } from "./client/codec.js";
+import { flat, readChange } from "./client/diff.js";
+import { formatTime } from "./client/find/times.js";
+import { formatDecimal, parseDecimal, plus } from "./client/find/values.js";
+import { search } from "./client/index.js";
+import { parseAuthor } from "./client/verifier/author.js";
+import { csvOf } from "./csv.js";
+import { labelOf } from "./fields.js";
+import { BYTES_MAX, EXPORTED_MAX } from "./listing.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { serversWord } from "./marks.js";
+import { action, download, notice, stored } from "./parts.js";
+import { SEARCH_TIMEOUT } from "./server.js";
+import { counted, digits, explained, grouped, textOf } from "./text.js";
+
+/**
+ * @typedef {import("./client/index.js").RecordChange & {table: string}} Change
+ * @typedef {Partial<ReturnType<typeof import("./change-search.js").questionOf>>
+ *   & {cursor?: string, keysOnly?: boolean, pageSize?: number}} Question
+ * @typedef {import("./page.js").Page} Page
+ */
+
+const SIDES = /** @type {const} */ (["before", "after"]);
+const FIELDS_MAX = 500;
+
+/**
+ * One page of changes as the server gives it. Each value has a state, which tells an erased one from one that was left out.
+ *
+ * @param {Page} page
+ * @param {"diff" | "activity"} route
+ * @param {Question} question
+ */
+export async function fetchChanges({ db, signal }, route, { prefix, kinds, keysOnly, pageSize = 1000, ...others }) {
+  const asked = { ...others, kind: kinds?.join(), keys_only: keysOnly, limit: pageSize, encoding: "base64" };
+  const query = { ...asked, prefix: prefix && new TextEncoder().encode(prefix) };
+  const answer = new Fields(await db.request(route, { query, signal, timeout: SEARCH_TIMEOUT }));
+  const changes = answer.list(route === "diff" ? "changes" : "entries").map((row) => {
+    const table = others.table ?? row.text("table");
+    const change = { ...readChange(row, table), table, ledger: row.text("ledger_id") };
+    for (const side of SIDES.filter((one) => row.has(one))) {
+      const state = change[side]?.value ? "present" : row.object(side).has("erasure_sequence") ? "erased" : "withheld";
+      Object.assign(change[side] ?? {}, { state });
+    }
+    return change;
+  });
+  return { changes, answer, cursor: answer.textIfAny("cursor") };
+}
+
+/** @type {(page: Page, route: "diff" | "activity", question: Question) => Promise<Change[]>} */
+export async function fetchAllChanges(page, route, question) {
+  const all = [];
+  let [{ cursor }, bytes] = [question, 0];
+  do {
+    if (all.length >= EXPORTED_MAX || bytes > BYTES_MAX) {
+      throw new Error(`more than ${digits(all.length)} changes are too much for a browser: narrow the search`);
+    }
+    const next = await fetchChanges(page, route, { ...question, cursor });
+    all.push(...next.changes);
+    bytes = next.changes.reduce(
+      (sum, one) => sum + (one.before?.value?.length ?? 0) + (one.after?.value?.length ?? 0),
+      bytes,
+    );
+    cursor = next.cursor;
+  } while (cursor);
+  return all;
+}
+
+/**
+ * The lines of `blockdb-cli diff --fields '*'`, each with its table before it.
+ *
+ * @param {Change[]} changes
+ */
+function linesOf(changes) {
+  const objects = changes.map((change) => SIDES.map((side) => flat(change[side]?.value ?? new Uint8Array())));
+  const fields = [...new Set(objects.flat().flatMap((object) => [...(object?.keys() ?? [])]))].sort();
+  if (fields.length > FIELDS_MAX) {
+    throw new Error(`the records have ${digits(fields.length)} different fields, too many for CSV: narrow the search`);
+  }
+  const cell = (json = "") => (json.startsWith('"') ? String(JSON.parse(json)) : json);
+  const lines = changes.map((change, i) => {
+    const [{ timestamp, author, authorName }] = change.events.slice(-1);
+    const { principal, onBehalfOf = "", reference = "" } = parseAuthor(author);
+    const raw = [change.key, ...SIDES.map((side, j) => (!objects[i][j] && change[side]?.value) || new Uint8Array())];
+    const isText = raw.every((bytes) => textOf(bytes) !== undefined);
+    const [key, ...wholes] = raw.map((bytes) => (isText ? String(textOf(bytes)) : toBase64(bytes)));
+    return [
+      ...[change.table, key, change.kind, formatTime(BigInt(timestamp)), authorName ?? principal, onBehalfOf],
+      ...[reference, String(change.eventCount), ...SIDES.map((side) => change[side]?.state ?? "absent")],
+      ...fields.flatMap((field) => objects[i].map((object) => cell(object?.get(field)))),
+      ...[...wholes, isText ? "text" : "base64"],
+    ];
+  });
+  const first = "table key kind time author end_user reference event_count before_state after_state".split(" ");
+  return [
+    [...first, ...fields.flatMap((field) => SIDES.map((side) => `${side}(${field})`)), ...SIDES, "encoding"],
+    ...lines,
+  ];
+}
+
+/**
+ * @param {Page} page
+ * @param {() => Promise<Change[]>} all
+ * @param {string} [table] names the file, which then needs no column for it
+ */
+export function csvButton(page, all, table) {
+  const save = async () => {
+    const lines = linesOf(await all()).map((line) => line.slice(table ? 1 : 0));
+    download(table ? `${table}-changes.csv` : "activity.csv", csvOf(lines));
+  };
+  return action(page, "Download CSV", save, { sign: "save" });
+}
+
+/** @type {(changes: Change[], field: string) => Promise<unknown>} The sums of one table. */
+async function sumsView(changes, field) {
+  const sides = SIDES.map((side) =>
+    changes.flatMap((one) => (one[side] ? { key: one.key, value: one[side].value } : [])),
+  );
+  const results = await Promise.all(
+    [...sides, sides.flat()].map((values) => search(values, { sum: `${field}:number` })),
+  );
+  const [before, after] = results.map(
+    ({ groups }) => parseDecimal(String(Object.values(groups[0].values)[0])) ?? { units: 0n, scale: 0 },
+  );
+  const figures = { Before: before, After: after, Difference: plus(after, { ...before, units: -before.units }) };
+  const { gaps, groups } = results[2];
+  const currencies = Object.values(groups[0].mixedCurrencies ?? {})
+    .flat()
+    .join(", ");
+  return html`<h3>${stored(changes[0].table)} <span class="soft">· ${counted(changes.length, "row")}</span></h3>
+    <dl class="figures">
+      ${Object.entries(figures).map(([name, sum]) => html`<div><dt>${name}</dt><dd>${grouped(formatDecimal(sum))}</dd></div>`)}
+    </dl>
+    ${gaps.map((gap) => notice("warn", `These sums leave out ${counted(gap.missing + gap.unreadable, "value")} without a readable number in this field.`))}
+    ${currencies ? notice("warn", html`These sums mix the currencies ${stored(currencies)}. Add a filter for one of them.`) : nothing}`;
+}
+
+/**
+ * Adds up in the background, and returns the view. Tables stay apart, because an invoice and its payment have the same amount.
+ *
+ * @param {Page} page
+ * @param {() => Promise<Change[]>} all
+ * @param {import("./marks.js").Check} [check] what covers all these changes
+ */
+export function changeTotals(
+  page,
+  all,
+  check = serversWord(page, "The browser has added up rows without their proofs."),
+) {
+  const field = page.params.get("sum");
+  if (!field) {
+    return () => nothing;
+  }
+  /** @type {unknown[] | undefined} */
+  let sums;
+  const addUp = (/** @type {Change[]} */ changes) =>
+    [...new Set(changes.map(({ table }) => table))].sort().map((name) =>
+      sumsView(
+        changes.filter(({ table }) => table === name),
+        field,
+      ),
+    );
+  all()
+    .then((changes) => Promise.all(addUp(changes)))
+    .catch((error) => [notice("bad", explained(error))])
+    .then((views) => {
+      sums = views;
+      page.redraw();
+    });
+  return () => html`<section class="card totals" aria-labelledby="totals" aria-busy=${!sums}>
+    <div class="row"><h2 id="totals">Sum of ${stored(labelOf(field))}</h2>${check.mark()}</div>
+    ${sums?.length ? sums : html`<p class="soft">${sums ? "There is nothing to add up." : "Adding up the whole list…"}</p>`}
+  </section>`;
+}

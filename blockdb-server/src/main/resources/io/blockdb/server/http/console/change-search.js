@@ -1,0 +1,92 @@
+// The controls above the changes of one table, and above the activity of all.
+
+import { columnsOf } from "./fields.js";
+import { keyed } from "./lit/directives/keyed.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { address } from "./page.js";
+import { selectField, submitted } from "./parts.js";
+import { paramsOf, queryOf, searchOf } from "./query.js";
+import { searchField, searchView } from "./search.js";
+import { inputOf, localTime, momentOf, unlessPresent } from "./zone.js";
+
+/** @typedef {import("./page.js").Page} Page */
+
+const FIELDS_OFFERED = 500;
+
+/** @type {Map<string, {words: string, kinds?: import("./client/index.js").ChangeKind[]}>} */
+const KINDS = new Map([
+  ["", { words: "everything" }],
+  ["added", { words: "new records", kinds: ["added"] }],
+  ["edited", { words: "all but new records", kinds: ["changed", "deleted", "expired", "erased"] }],
+  ["changed", { words: "corrections", kinds: ["changed"] }],
+  ["deleted", { words: "deletions", kinds: ["deleted"] }],
+  ["expired", { words: "expiries", kinds: ["expired"] }],
+  ["erased", { words: "erasures", kinds: ["erased"] }],
+]);
+
+/** @param {URLSearchParams} params */
+const kindIn = (params) => (params.get("kind") ?? "").replace(/^all$/, "");
+
+/**
+ * What an address asks for, as options of the client's diff.
+ *
+ * @param {URLSearchParams} params
+ */
+export function questionOf(params) {
+  const [table, prefix, from, to, author, endUser] = ["table", "prefix", "from", "to", "author", "for"].map(
+    (name) => params.get(name) || undefined,
+  );
+  const shown = KINDS.get(kindIn(params));
+  if (!shown) {
+    throw new Error(`the address names an unknown kind of change, “${kindIn(params)}”: remove it`);
+  }
+  return {
+    ...{ table, prefix, from, to: unlessPresent(to ?? ""), kinds: shown.kinds },
+    author: endUser ? `${author ?? ""}/${endUser}` : author,
+    where: searchOf(queryOf(params)).where,
+  };
+}
+
+/** @type {(label: string, name: string, moment: string) => unknown} An address may also name a time or a block. */
+function dayField(label, name, moment) {
+  const { day, clock } = inputOf(moment);
+  // The end of a day in UTC is no whole day in the reader's zone.
+  const exact = moment.replace(/^\d{4}-\d\d-\d\d$/, "$&T23:59:59.999999Z");
+  const [type, value] = moment && (clock || !day) ? ["text", exact] : ["date", day];
+  return html`<label>${label} <input name=${name} type=${type} value=${value} max=${localTime().day} /></label>`;
+}
+
+/**
+ * Returns the view of the controls.
+ *
+ * @param {Page} page
+ * @param {"changes" | "activity"} path
+ * @param {unknown} fields of the form that only this page has
+ * @param {{value?: Uint8Array | null}[]} records whose fields the filters offer
+ */
+export function changeSearch(page, path, fields, records) {
+  const { params, user } = page;
+  const [query, table] = [queryOf(params), params.get("table") ?? ""];
+  /** @type {import("./search.js").Go} */
+  const go = (changes) => {
+    const next = paramsOf(table, { ...query, ...changes });
+    for (const [name, typed] of new FormData(document.forms.namedItem("period") ?? undefined)) {
+      next.delete(name);
+      if (typed) {
+        next.set(name, name === "from" || name === "to" ? momentOf(String(typed)) : String(typed));
+      }
+    }
+    page.go(address(path, next));
+  };
+  const kinds = [...KINDS].flatMap(([name, { words }]) =>
+    path === "activity" && name === "expired" ? [] : [[name, words]],
+  );
+  const form = html`<form name="period" class="fields period" role="search" autocomplete="off" @submit=${submitted(() => go({}))}>
+    ${dayField("After the end of", "from", params.get("from") ?? "")} ${dayField("Until the end of", "to", params.get("to") ?? "")}
+    ${selectField("Show", "kind", kinds, kindIn(params))} ${fields}
+    ${user.reads(table) || query.text ? searchField("Any field contains", "text", query.text) : nothing}
+    <button>Search</button>
+  </form>`;
+  // With a key, Back also brings the earlier input back.
+  return searchView(page, query, columnsOf(records).slice(0, FIELDS_OFFERED), go, { form: keyed(page, form) });
+}

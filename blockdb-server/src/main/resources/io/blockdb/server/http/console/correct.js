@@ -1,0 +1,95 @@
+// The form that corrects a record. It changes only the fields that the user has edited, and keeps every other byte.
+
+import { change } from "./admin.js";
+import { toBase64 } from "./client/codec.js";
+import { RefusedError } from "./client/index.js";
+import { labelOf, leavesOf } from "./fields.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { stored, time } from "./parts.js";
+import { unless } from "./server.js";
+import { differencesView } from "./values.js";
+
+/** @typedef {import("./fields.js").Leaf} Leaf */
+
+const FIELDS_MAX = 50;
+
+/** In valid JSON: a name with its colon, or a leaf. */
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"(\s*:)?|-?\d[\d.eE+-]*|true|false|null|\[\s*\]|\{\s*\}/g;
+const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i;
+
+const CONFLICT =
+  "nothing was saved, because somebody has changed this record meanwhile. Load the page again to see their change";
+
+/** @type {(typed: string, text: string) => boolean} A browser changes the ends of lines. */
+const isEdited = (typed, text) => typed !== text.replace(/\r\n?/g, "\n");
+
+/** @type {(leaf: Leaf, typed: string) => string} A field keeps its type. An empty one takes that of the input. */
+function jsonOf({ place, type }, typed) {
+  const bare = typed.trim();
+  const found = NUMBER.test(bare) ? "number" : /^(true|false)$/.test(bare) ? "boolean" : "text";
+  if ((type === "number" || type === "boolean") && found !== type) {
+    const expected = type === "number" ? "a number such as 1200.50" : "true or false";
+    throw new Error(`the field ${labelOf(place)} needs ${expected}, but has “${typed}”`);
+  }
+  return type === "text" || found === "text" ? JSON.stringify(typed) : bare;
+}
+
+/**
+ * @param {import("./page.js").Page} page
+ * @param {import("./revisions.js").Revision} revision the newest one
+ * @param {string} text its value
+ * @returns {import("./admin.js").Form}
+ */
+export function correctionForm(page, { table, key, sequence, expiresAt }, text) {
+  const value = new TextEncoder().encode(text);
+  const leaves = leavesOf(value);
+  const isJson = leaves[0].type !== "raw";
+  const offered = isJson && leaves.length <= FIELDS_MAX ? leaves : [];
+
+  /** @param {import("./admin.js").Field} field */
+  const corrected = (field) => {
+    const edits = offered.map((leaf, i) => isEdited(field(`f${i}`), leaf.text) && jsonOf(leaf, field(`f${i}`)));
+    const byField = edits.some(Boolean);
+    if (byField === isEdited(field("whole"), text)) {
+      throw new Error(byField ? "edit either the fields or the whole value, not both" : "you have changed nothing");
+    }
+    const next = new TextEncoder().encode(
+      byField
+        ? text.replace(TOKEN, (token, colon) => (colon ? token : edits.shift() || token))
+        : field("whole").replaceAll("\n", text.includes("\r\n") ? "\r\n" : "\n"),
+    );
+    if (isJson && leavesOf(next)[0].type === "raw") {
+      throw new Error("the new value must be JSON like the old one, with each name once: check its quotes and commas");
+    }
+    return next;
+  };
+  const inputs = offered.map(
+    ({ place, text: old }, i) => html`<label>${stored(labelOf(place), 60)}
+      ${/[\r\n]/.test(old) ? html`<textarea name="f${i}" .value=${old}></textarea>` : html`<input name="f${i}" .value=${old} />`}
+    </label>`,
+  );
+  const whole = html`<label>Value <textarea name="whole" rows="6" spellcheck="false" .value=${text}></textarea></label>`;
+  return {
+    title: "Correct the record",
+    verb: "Save the correction",
+    next: "Review",
+    content:
+      inputs.length > 0 ? html`${inputs}<details><summary>Edit the whole value</summary>${whole}</details>` : whole,
+    warnings: (field) => [
+      html`${differencesView(value, corrected(field))}
+        <p>The history keeps the old value, and records this correction for ever.
+          ${expiresAt ? html`The record stays valid until ${time(expiresAt)}.` : nothing}</p>`,
+    ],
+    async send(field) {
+      // An erasure makes no new revision, so the condition alone would bring an erased value back.
+      if (!(await unless([410], page.db.get(key, { table })))?.value) {
+        throw new Error(CONFLICT);
+      }
+      const write = { table, encoding: "base64", key: toBase64(key), value: toBase64(corrected(field)) };
+      const body = { ...write, if_sequence: sequence, expires_at: expiresAt };
+      await change(page, "put", { body }).catch((error) => {
+        throw error instanceof RefusedError && error.reason === "CONDITION_FAILED" ? new Error(CONFLICT) : error;
+      });
+    },
+  };
+}

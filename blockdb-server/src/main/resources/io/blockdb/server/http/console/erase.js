@@ -1,0 +1,100 @@
+// The form that erases values of a record, and the report of where they may still be.
+
+import { change, openForm } from "./admin.js";
+import { toBase64 } from "./client/codec.js";
+import { html } from "./lit/lit-html.js";
+import { notice, selectField, stored, time } from "./parts.js";
+import { inTurn } from "./proofs.js";
+import { inWords } from "./revisions.js";
+import { counted, explained, timeOf } from "./text.js";
+import { fieldsView } from "./values.js";
+
+/**
+ * @typedef {import("./revisions.js").Revision} Revision
+ * @typedef {{backups: string[], quarantined_copies: string[], backup_pending?: boolean,
+ *   members?: {id: string, reachable: boolean, overwritten: boolean, log_purged: boolean}[]}} Erased
+ * @typedef {{revision: Revision, erased?: Erased, error?: unknown}} Outcome
+ */
+
+const UNSEEN = "BlockDB cannot erase from exports, evidence files, snapshots of a disk, or older backups.";
+
+/** @param {Erased} erased */
+const remainsOf = ({ backups, quarantined_copies: copies, backup_pending: pending, members = [] }) => [
+  ...members
+    .filter((member) => !(member.overwritten && member.log_purged))
+    .map(({ id, reachable }) =>
+      reachable
+        ? `The member ${id} is still erasing the value.`
+        : `The member ${id} does not answer. It has the value until it returns.`,
+    ),
+  ...(pending ? ["The continuous backup may still have the value. The server goes on removing it."] : []),
+  ...backups.map((backup) => `The backup ${backup} may still have the value. Replace that backup.`),
+  ...copies.map((copy) => `A repair has left the file ${copy}, which may still have the value.`),
+];
+
+/** @param {Outcome[]} outcomes */
+function reportOf(outcomes) {
+  const done = outcomes.flatMap(({ erased }) => erased ?? []);
+  const remains = [...new Set(done.flatMap(remainsOf))];
+  const failed = outcomes.filter(({ erased }) => !erased);
+  return html`<p>This server has erased ${done.length} of ${counted(outcomes.length, "value")}.</p>
+    ${failed.map(({ revision, error }) => notice("bad", html`The value of ${time(revision.timestamp ?? 0)}: ${explained(error)}`))}
+    ${remains.map((one) => notice("warn", stored(one, 2000)))}
+    <p>${remains.length === 0 ? "It knows of no copy." : ""} ${UNSEEN}</p>`;
+}
+
+/**
+ * @param {import("./page.js").Page} page
+ * @param {import("./revisions.js").Table} table
+ * @param {import("./history.js").History} history
+ */
+export async function offerErasure(page, { keep }, history) {
+  while (history.more) {
+    await history.showMore();
+  }
+  const revisions = history.changes.map(({ revision }) => revision).toReversed();
+  const values = revisions.filter(({ value, withheld }) => value || withheld);
+  if (values.length === 0) {
+    throw new Error("all values of this record are erased already");
+  }
+  const options = values.map((one) => [String(one.sequence), `${timeOf(one.timestamp ?? 0)} (entry ${one.sequence})`]);
+  const chosen = (/** @type {string} */ which) => values.filter(({ sequence }) => !which || which === String(sequence));
+  /** @type {(revision: Revision, reason: string) => Promise<Outcome>} */
+  const erase = (revision, reason) => {
+    const { table, key, sequence } = revision;
+    const body = { table, key: toBase64(key), encoding: "base64", sequence_number: sequence, reason };
+    return inTurn(() => change(page, "erase", { body })).then(
+      (erased) => ({ revision, erased: /** @type {Erased} */ (erased) }),
+      (error) => ({ revision, error }),
+    );
+  };
+  /** @type {Outcome[]} */
+  let outcomes = [];
+  openForm(page, {
+    title: "Erase a value",
+    verb: "Erase for ever",
+    next: "Review",
+    content: html`${keep && notice("info", `This table keeps each value for ${inWords(keep)}. Nobody can erase a younger one.`, "lock")}
+      ${selectField("Value", "which", values.length > 1 ? [["", `all ${values.length} values of this record`], ...options] : options)}
+      <label>Reason <input name="reason" required pattern=".*\\S.*" /></label>
+      <p class="soft">The reason can never be erased, so name no person in it.</p>`,
+    warnings(field) {
+      const [{ value, timestamp = 0 }, ...older] = chosen(field("which"));
+      const left = values.length - older.length - 1;
+      return [
+        html`<p>This erases the value of ${time(timestamp)}${older.length > 0 ? `, and ${counted(older.length, "older one")}` : ""}.
+          Nobody can undo that.</p>${value && fieldsView(value)}`,
+        left > 0 && `The record keeps ${counted(left, "other value")}, which may have the same data.`,
+        html`The key, the authors, the times and your reason “${stored(field("reason"))}” stay in the ledger. ${UNSEEN}
+          A member that is down has the value until it returns.`,
+      ];
+    },
+    async send(field) {
+      outcomes = await Promise.all(chosen(field("which")).map((one) => erase(one, field("reason"))));
+      if (!outcomes.some(({ erased }) => erased)) {
+        throw outcomes[0].error;
+      }
+    },
+    done: () => page.dialog("Where the value may still be", reportOf(outcomes)),
+  });
+}

@@ -72,7 +72,7 @@ test("an auditor finds what Ann has changed in a week, and what was booked into 
   assert.match(await textOf(page), /payments · 2 rows Before 12,480\.00 After 15,380\.00 Difference 2,900\.00/);
   assert.match(
     await textOf(page),
-    /Difference -2,950\.00 payments/,
+    /Difference -2,950\.00 A record with several rows/,
     "the invoices: 4900 added, 500 lowered, 7350 deleted",
   );
   const rows = await downloadedRows(page);
@@ -92,7 +92,9 @@ test("an auditor finds what Ann has changed in a week, and what was booked into 
   assert.match(await dialogOf(page), /covers more .* 2 records of payments\. The file has every record of the table/);
   await page.keyboard.press("Escape");
   await page.getByLabel("Any field contains").fill("inv-2185");
-  await press(page, "Search");
+  await page.keyboard.press("Enter");
+  await settled(page);
+  assert.equal(await page.locator(":focus").getAttribute("name"), "text");
   assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
   assert.match(await textOf(page), /P-1902.*4900\.00/);
   assert.doesNotMatch(await textOf(page), /12480/);

@@ -1,7 +1,6 @@
 // Loads the entries of all tables, the newest first. The server chooses them, and a receipt proves each one.
 
 import { fetchAllChanges, fetchChanges } from "./change-export.js";
-import { reportGaps } from "./client/reads.js";
 import { Check, Mismatch, worstOf } from "./marks.js";
 import { proveListed } from "./proofs.js";
 import { Gaps } from "./search.js";
@@ -76,7 +75,7 @@ export class ActivityList {
    */
   constructor(page, question) {
     this.#page = page;
-    this.#question = question;
+    this.#question = { ...question, onGaps: this.gaps.note };
     this.#wanted = page.lengths.get("activity") ?? SHOWN_AT_ONCE;
   }
 
@@ -97,7 +96,6 @@ export class ActivityList {
     this.more = cursor !== undefined;
     this.examined += answer.count("examined");
     this.remaining = answer.count("remaining");
-    reportGaps(answer, { onGaps: this.gaps.note });
   }
 
   /** The rows and all that follow them, as the server lists them. */

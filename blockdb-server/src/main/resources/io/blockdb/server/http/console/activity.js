@@ -7,7 +7,6 @@ import { periodEvidenceButton } from "./evidence.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { recordAddress } from "./page.js";
 import { heading, notice, selectField, stored } from "./parts.js";
-import { inTurn } from "./proofs.js";
 import { tablesOf } from "./revisions.js";
 import { sampleOf, searchField } from "./search.js";
 import { stepView } from "./steps.js";
@@ -76,7 +75,7 @@ export async function open(page) {
   const [tables, list] = await Promise.all([tablesOf(page), openList(page).catch(explained)]);
   const names = tables.map(({ name }) => name);
   const sampled = (table ? [table] : names).filter((name) => user.reads(name)).slice(0, TABLES_SAMPLED);
-  const samples = await Promise.all(sampled.map((name) => inTurn(() => sampleOf(page, name, ""))));
+  const samples = await Promise.all(sampled.map((name) => sampleOf(page, name, "")));
   const shown =
     typeof list === "string" ? [] : list.rows.flatMap(({ step }) => [step.entry ?? {}, step.replaced ?? {}]);
   const options = [...new Set(["", ...names, table])].map((name) => [name, name || "all tables"]);

@@ -89,6 +89,7 @@ export function openForm(page, { title, verb, next = verb, content, warnings = (
     /** @type {HTMLElement | null} */ (
       document.querySelector(asked ? "#warnings" : "dialog :is(input, select, textarea)")
     )?.focus();
+    document.querySelector("dialog [role=alert]")?.scrollIntoView({ block: "nearest" });
   };
   draw();
 }

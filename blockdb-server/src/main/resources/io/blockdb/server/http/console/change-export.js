@@ -5,6 +5,7 @@ import { flat, readChange } from "./client/diff.js";
 import { formatTime } from "./client/find/times.js";
 import { formatDecimal, parseDecimal, plus } from "./client/find/values.js";
 import { search } from "./client/index.js";
+import { reportGaps } from "./client/reads.js";
 import { parseAuthor } from "./client/verifier/author.js";
 import { csvOf } from "./csv.js";
 import { labelOf } from "./fields.js";
@@ -18,7 +19,7 @@ import { counted, digits, explained, grouped, textOf } from "./text.js";
 /**
  * @typedef {import("./client/index.js").RecordChange & {table: string}} Change
  * @typedef {Partial<ReturnType<typeof import("./change-search.js").questionOf>>
- *   & {cursor?: string, keysOnly?: boolean, pageSize?: number}} Question
+ *   & {cursor?: string, keysOnly?: boolean, pageSize?: number, onGaps?: import("./search.js").Gaps["note"]}} Question
  * @typedef {import("./page.js").Page} Page
  */
 
@@ -32,10 +33,15 @@ const FIELDS_MAX = 500;
  * @param {"diff" | "activity"} route
  * @param {Question} question
  */
-export async function fetchChanges({ db, signal }, route, { prefix, kinds, keysOnly, pageSize = 1000, ...others }) {
+export async function fetchChanges(
+  { db, signal },
+  route,
+  { prefix, onGaps, kinds, keysOnly, pageSize = 1000, ...others },
+) {
   const asked = { ...others, kind: kinds?.join(), keys_only: keysOnly, limit: pageSize, encoding: "base64" };
   const query = { ...asked, prefix: prefix && new TextEncoder().encode(prefix) };
   const answer = new Fields(await db.request(route, { query, signal, timeout: SEARCH_TIMEOUT }));
+  reportGaps(answer, { onGaps });
   const changes = answer.list(route === "diff" ? "changes" : "entries").map((row) => {
     const table = others.table ?? row.text("table");
     const change = { ...readChange(row, table), table, ledger: row.text("ledger_id") };
@@ -124,6 +130,7 @@ async function sumsView(changes, field) {
     ({ groups }) => parseDecimal(String(Object.values(groups[0].values)[0])) ?? { units: 0n, scale: 0 },
   );
   const figures = { Before: before, After: after, Difference: plus(after, { ...before, units: -before.units }) };
+  const repeats = new Set(changes.map(({ key }) => toBase64(key))).size < changes.length;
   const { gaps, groups } = results[2];
   const currencies = Object.values(groups[0].mixedCurrencies ?? {})
     .flat()
@@ -132,6 +139,7 @@ async function sumsView(changes, field) {
     <dl class="figures">
       ${Object.entries(figures).map(([name, sum]) => html`<div><dt>${name}</dt><dd>${grouped(formatDecimal(sum))}</dd></div>`)}
     </dl>
+    ${repeats ? html`<p class="soft">A record with several rows counts once for each, before and after.</p>` : nothing}
     ${gaps.map((gap) => notice("warn", `These sums leave out ${counted(gap.missing + gap.unreadable, "value")} without a readable number in this field.`))}
     ${currencies ? notice("warn", html`These sums mix the currencies ${stored(currencies)}. Add a filter for one of them.`) : nothing}`;
 }

@@ -64,15 +64,15 @@ export class ChangeList {
   /**
    * @param {Page} page
    * @param {Question} question
-   * @param {{complete?: boolean, keeps?: (change: RecordChange) => boolean, onGaps?: import("./search.js").Gaps["note"]}}
-   *   options `complete` proves that nothing is missing, which reads every record of the range
+   * @param {{complete?: boolean, keeps?: (change: RecordChange) => boolean}} options `complete` proves that nothing is missing,
+   *   which reads every record of the range
    */
-  static open(page, question, { complete, keeps = () => true, onGaps }) {
+  static open(page, question, { complete, keeps = () => true }) {
     return withProofs(page, async (source) => {
       const db = (complete && source.states) || source.db;
       const pageSize = complete ? undefined : SHOWN_AT_ONCE + 1;
       const list = new ChangeList(page, source, question, async function* (verdict) {
-        for await (const change of db.diff({ ...question, pageSize, verdict, onGaps, signal: page.signal })) {
+        for await (const change of db.diff({ ...question, pageSize, verdict, signal: page.signal })) {
           if (keeps(change)) {
             yield change;
           }

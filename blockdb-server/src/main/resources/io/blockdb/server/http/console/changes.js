@@ -54,7 +54,7 @@ export async function open(page) {
   const complete = provable && params.has("complete");
   const gaps = new Gaps();
   const load = async () =>
-    ChangeList.open(page, { ...questionOf(params), table: name }, { complete, onGaps: gaps.note });
+    ChangeList.open(page, { ...questionOf(params), table: name, onGaps: gaps.note }, { complete });
   const [list, sample] = await Promise.all([
     load().catch(explained),
     user.reads(name) ? sampleOf(page, name, prefix) : [],

@@ -18,6 +18,15 @@ import { fieldsView } from "./values.js";
 
 const UNSEEN = "BlockDB cannot erase from exports, evidence files, snapshots of a disk, or older backups.";
 
+/** @type {(revision: Revision, keep?: string) => boolean} The server decides by its own clock, and rounds years up to days. */
+function isRetained({ timestamp = 0 }, keep = "") {
+  const count = Number.parseInt(keep, 10);
+  const seconds = { y: Math.ceil(count * 365.25) * 86_400, d: count * 86_400, h: count * 3600, s: count }[
+    keep.slice(-1)
+  ];
+  return seconds !== undefined && timestamp + seconds * 1e6 > Date.now() * 1000;
+}
+
 /** @param {Erased} erased */
 const remainsOf = ({ backups, quarantined_copies: copies, backup_pending: pending, members = [] }) => [
   ...members
@@ -53,9 +62,12 @@ export async function offerErasure(page, { keep }, history) {
     await history.showMore();
   }
   const revisions = history.changes.map(({ revision }) => revision).toReversed();
-  const values = revisions.filter(({ value, withheld }) => value || withheld);
+  const all = revisions.filter(({ value, withheld }) => value || withheld);
+  const values = all.filter((one) => !isRetained(one, keep));
+  const rule =
+    keep && notice("info", `This table keeps each value for ${inWords(keep)}. Nobody can erase a younger one.`, "lock");
   if (values.length === 0) {
-    throw new Error("all values of this record are erased already");
+    return page.dialog("This record has no value to erase", rule);
   }
   const options = values.map((one) => [String(one.sequence), `${timeOf(one.timestamp ?? 0)} (entry ${one.sequence})`]);
   const chosen = (/** @type {string} */ which) => values.filter(({ sequence }) => !which || which === String(sequence));
@@ -74,13 +86,13 @@ export async function offerErasure(page, { keep }, history) {
     title: "Erase a value",
     verb: "Erase for ever",
     next: "Review",
-    content: html`${keep && notice("info", `This table keeps each value for ${inWords(keep)}. Nobody can erase a younger one.`, "lock")}
-      ${selectField("Value", "which", values.length > 1 ? [["", `all ${values.length} values of this record`], ...options] : options)}
+    content: html`${rule}
+      ${selectField("Value", "which", values.length > 1 ? [["", `all ${values.length} erasable values`], ...options] : options)}
       <label>Reason <input name="reason" required pattern=".*\\S.*" /></label>
       <p class="soft">The reason can never be erased, so name no person in it.</p>`,
     warnings(field) {
       const [{ value, timestamp = 0 }, ...older] = chosen(field("which"));
-      const left = values.length - older.length - 1;
+      const left = all.length - older.length - 1;
       return [
         html`<p>This erases the value of ${time(timestamp)}${older.length > 0 ? `, and ${counted(older.length, "older one")}` : ""}.
           Nobody can undo that.</p>${value && fieldsView(value)}`,

@@ -138,7 +138,7 @@ export function periodEvidenceButton(page, all) {
       page.act("Save evidence", () => (isSecureContext ? offer : offerUnchecked)(page, selection));
     };
     return html`<p>The list has ${counted(keys.length, "record")} of ${stored(table)}. The file has <strong>${scope}</strong>.</p>
-      <p><button type="button" @click=${chosen}>Save the file of ${stored(table)}</button></p>`;
+      <p><button type="button" @click=${chosen}>Save the file of ${table}</button></p>`;
   };
   const explain = async () => {
     /** @type {Map<string, Map<string, Uint8Array>>} */

@@ -319,6 +319,7 @@ async function visit() {
   const identity = JSON.stringify([path, user?.who.principal, params.get("table"), params.get("key")]);
   const moved = identity !== shown.identity && shown.identity !== "";
   const hadFocus = document.activeElement !== document.body;
+  const field = document.activeElement?.getAttribute("name") ?? "";
   Object.assign(shown, { user, view, hash, path, identity, loading: false });
   draw();
   document.title = `${document.querySelector("h1")?.textContent?.trim()} · BlockDB`;
@@ -326,8 +327,9 @@ async function visit() {
     scrollTo(0, 0);
     focus("h1");
   } else if (hadFocus && document.activeElement === document.body) {
-    // The control that the user has used is gone.
+    // The control that the user has used is gone. A field may have a successor.
     focus("h1");
+    focus(`main [name="${field}"]`);
   }
   restorePosition();
   focus("[autofocus]");

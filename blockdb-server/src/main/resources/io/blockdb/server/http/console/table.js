@@ -149,7 +149,7 @@ function recordsGrid(page, query, listing, columns, go) {
     </th>`;
   };
   // The server finds records in an order of its own, unless a field is named.
-  const byKey = page.user.reads(listing.rows[0].revision.table) && (query.prefix !== "" || query.filters.length === 0);
+  const byKey = page.user.reads(listing.rows[0].revision.table) && (query.prefix !== "" || !searchOf(query).where);
   const head = [
     PROOF_COLUMN,
     header("Key", "", byKey),

@@ -56,7 +56,8 @@ test("an auditor finds what Ann has changed in a week, and what was booked into 
   );
   assert.equal(await marks(page, ".mark"), "proved proved");
   await page.locator(".changes .mark").last().press("Enter");
-  assert.match(await readFile(await saved(page, "Save the receipt"), "utf8"), /ann#T-871/);
+  const receipt = JSON.parse(await readFile(await saved(page, "Save the receipt"), "utf8"));
+  assert.match(atob(receipt.entry), /ann#T-871/);
   await page.keyboard.press("Escape");
   await press(page, "gallo");
   assert.match(await textOf(page), /Created by maria .* Changed by ann/);

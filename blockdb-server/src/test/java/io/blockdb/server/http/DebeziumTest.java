@@ -114,6 +114,7 @@ class DebeziumTest {
         String events = event('c', 1, row(1, 1)) + event('u', 2, exact) + event('d', 3, exact);
         assertCounts("written 3, existing 3, tombstones 2", send(events + "null\n{\"ts_ms\":1}\n" + events));
         long before = db.snapshot().sequence();
+        assertCounts("tombstones 1", send("{\"op\":\"m\",\"message\":{\"prefix\":\"p\"}}"));
         assertCounts("existing 1", send(event('u', 2, exact)));
         assertEquals(before, db.snapshot().sequence());
 

@@ -30,13 +30,13 @@ record DebeziumEvent(LogPosition position, String row, String keyFields) {
      */
     record LogPosition(String lsn, char operation) {}
 
-    /** Reads an event with or without its schema. Returns null for a heartbeat. */
+    /** Reads an event with or without its schema. Returns null for a heartbeat or a message. */
     static @Nullable DebeziumEvent parse(String text) throws IOException {
         Map<String, String> event = fields(text);
         if (event.containsKey("payload")) {
             event = fields(object(event, "payload"));
         }
-        if (event.keySet().equals(Set.of("ts_ms"))) {
+        if (event.keySet().equals(Set.of("ts_ms")) || "\"m\"".equals(event.get("op"))) {
             return null;
         }
         char operation = matching(event, "op", OPERATION, "c, u, d or r").charAt(1);

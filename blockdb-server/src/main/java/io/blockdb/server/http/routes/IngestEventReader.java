@@ -140,7 +140,7 @@ final class IngestEventReader {
         return count;
     }
 
-    /** How many events were null, or heartbeats of Debezium. */
+    /** How many events were null, or heartbeats and messages of Debezium. */
     int tombstones() {
         return tombstones;
     }
@@ -257,7 +257,7 @@ final class IngestEventReader {
         events.add(event);
     }
 
-    /** Returns null for a heartbeat. */
+    /** Returns null for a heartbeat or a message. */
     private @Nullable IngestEvent parse(IngestEvent.BodyPosition place, String text) throws IOException {
         if (!debezium) {
             return new IngestEvent(place, put(keys.key(place.line(), text), text), null);

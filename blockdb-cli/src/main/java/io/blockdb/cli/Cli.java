@@ -148,6 +148,8 @@ public final class Cli {
         } else {
             message = TypoSuggestions.suggest(message, e);
         }
+        // A misplaced address may have a password.
+        message = message.replaceAll("(postgres(?:ql)?://)\\S*[^\\s',]", "$1…");
         String name = command.getCommandSpec().qualifiedName();
         if (session.shared() != null) {
             name = name.substring(Math.min(name.length(), "blockdb-cli ".length()));

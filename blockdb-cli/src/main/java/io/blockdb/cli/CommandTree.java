@@ -20,6 +20,7 @@ import io.blockdb.cli.entries.HistoryCommand;
 import io.blockdb.cli.entries.PutCommand;
 import io.blockdb.cli.entries.ScanCommand;
 import io.blockdb.cli.entries.WatchCommand;
+import io.blockdb.cli.follow.FollowCommand;
 import io.blockdb.cli.frame.AttachedValueCheck;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.CliSession;
@@ -91,7 +92,7 @@ public final class CommandTree {
                 "Data",
                 List.of(
                         "put", "get", "delete", "scan", "find", "history", "diff", "watch", "table", "index", "batch",
-                        "import", "export", "mirror"));
+                        "import", "export", "follow", "mirror"));
         GROUPS.put("Transactions", List.of("begin", "commit", "rollback", "tx"));
         GROUPS.put(
                 "Ledger and proofs",
@@ -215,6 +216,8 @@ public final class CommandTree {
                 return new ImportCommand();
             case "export":
                 return new ExportCommand();
+            case "follow":
+                return new FollowCommand();
             case "mirror":
                 return new MirrorCommand();
             case "begin":

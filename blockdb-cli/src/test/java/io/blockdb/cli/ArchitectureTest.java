@@ -27,11 +27,11 @@ class ArchitectureTest {
 
     /** The packages, lowest first. Those of one layer do not know one another. */
     private static final List<List<String>> LAYERS = List.of(
-            List.of(".output"),
+            List.of(".output", ".postgres"),
             List.of(".database"),
             List.of(".remote"),
             List.of(".frame"),
-            List.of(".proofs"),
+            List.of(".proofs", ".follow"),
             List.of(".entries", ".tables", ".data", ".auth", ".backups", ".cluster", ".demo", ".doctor", ".mirror"),
             List.of(""));
 

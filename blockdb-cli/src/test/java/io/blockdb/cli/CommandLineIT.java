@@ -238,6 +238,7 @@ final class CommandLineIT {
                 " org.jline.",
                 " io.blockdb.cli.output.JsonRows",
                 " org.postgresql.",
+                " io.blockdb.cli.follow.",
                 " io.blockdb.cli.mirror.",
                 " io.blockdb.cli.entries.ScanCommand",
                 " io.blockdb.cli.frame.RemoteDatabaseProvider",

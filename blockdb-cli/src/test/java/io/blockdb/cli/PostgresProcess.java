@@ -9,6 +9,7 @@ import io.blockdb.testing.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -17,11 +18,13 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** A PostgreSQL server of a test's own, on a port of the loopback. */
 final class PostgresProcess implements AutoCloseable {
 
-    static final String URL_IN_MANUAL = "postgresql://ann@localhost:5432/reports";
+    static final Pattern URL_IN_MANUAL = Pattern.compile("postgresql://ann@localhost:5432/\\w+");
     static final String PASSWORD = "p@ss+word";
     private static final boolean ROOT = System.getProperty("user.name").equals("root");
 
@@ -31,6 +34,11 @@ final class PostgresProcess implements AutoCloseable {
     private Process process;
 
     PostgresProcess() throws Exception {
+        this(null);
+    }
+
+    /** With a primary, this becomes its standby. From PostgreSQL 17 on, it also gets the slots for a failover. */
+    PostgresProcess(@Nullable PostgresProcess primary) throws Exception {
         programs = Path.of(Launched.run(Launched.prepare(Program.POSTGRESQL.require(), "--bindir"))
                 .out()
                 .strip());
@@ -40,8 +48,20 @@ final class PostgresProcess implements AutoCloseable {
             Files.setOwner(
                     path, path.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
         }
-        Process init = launch("initdb -D data -U ann -E UTF8 --no-locale --no-sync -A scram-sha-256 --pwfile password");
+        Process init = launch(
+                primary == null
+                        ? "initdb -D data -U ann -E UTF8 --no-locale --no-sync -A scram-sha-256 --pwfile password"
+                        : "pg_basebackup -D data -R -C -S standby -c fast --no-sync -d " + primary.url());
         assertEquals(0, init.waitFor(), log());
+        if (primary != null
+                && Integer.parseInt(Files.readString(folder.resolve("data/PG_VERSION"))
+                                .strip())
+                        >= 17) {
+            Files.writeString(
+                    folder.resolve("data/postgresql.conf"),
+                    "hot_standby_feedback = on\nsync_replication_slots = on\n",
+                    StandardOpenOption.APPEND);
+        }
         start();
     }
 
@@ -62,8 +82,41 @@ final class PostgresProcess implements AutoCloseable {
     void start() throws Exception {
         process = launch("postgres -D data -h 127.0.0.1 -p " + port
                 + " -c unix_socket_directories= -c wal_level=logical -c dynamic_shared_memory_type=mmap");
-        while (!log().contains("ready to accept connections")) {
+        while (!log().contains("ready to accept")) {
             assertFalse(process.waitFor(20, TimeUnit.MILLISECONDS), log());
+        }
+    }
+
+    /** A fast shutdown, which waits for replication. */
+    void stop() throws Exception {
+        signal("INT");
+        assertEquals(0, process.waitFor(), log());
+    }
+
+    /** Copies a directory of the stopped server, which runs from "data". */
+    void copyData(String from, String to) throws Exception {
+        assertEquals(
+                0,
+                Launched.script(folder, "cd \"$DIR\" && rm -rf " + to + " && cp -a " + from + " " + to)
+                        .exit());
+    }
+
+    /** Runs pgbench, and returns what it has printed. */
+    String pgbench(String... arguments) throws Exception {
+        ProcessBuilder builder = Launched.prepare(programs + "/pgbench");
+        builder.command().addAll(List.of(arguments));
+        builder.command().add(url());
+        Launched.Outcome outcome = Launched.run(builder);
+        assertEquals(0, outcome.exit(), outcome::toString);
+        return outcome.out() + outcome.err();
+    }
+
+    /** Waits until a condition in SQL holds. */
+    void await(String condition) throws Exception {
+        try (Connection connection = connect()) {
+            while (query(connection, "SELECT 1 WHERE " + condition).isEmpty()) {
+                assertFalse(process.waitFor(20, TimeUnit.MILLISECONDS), log());
+            }
         }
     }
 

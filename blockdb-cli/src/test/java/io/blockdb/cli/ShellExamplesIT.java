@@ -94,11 +94,12 @@ final class ShellExamplesIT {
         for (Example example : examples) {
             requirePrograms(example.text());
             String code = "{ :\n" + example.given() + "\n} > /dev/null\nprintf '" + NEXT + "'\n" + commands(example);
-            if (code.contains(PostgresProcess.URL_IN_MANUAL)) {
+            if (PostgresProcess.URL_IN_MANUAL.matcher(code).find()) {
                 postgres = new PostgresProcess();
                 script.append("POSTGRES=" + postgres.url() + "\n");
             }
-            script.append(example.atPort(code.replace(PostgresProcess.URL_IN_MANUAL, "$POSTGRES"), ports));
+            script.append(
+                    example.atPort(PostgresProcess.URL_IN_MANUAL.matcher(code).replaceAll("\\$POSTGRES"), ports));
         }
 
         Launched.Outcome outcome = run(script.toString().replaceAll("\\b6379\\b", Integer.toString(Ports.reserve())));

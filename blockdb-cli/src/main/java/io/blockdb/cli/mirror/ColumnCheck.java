@@ -1,5 +1,6 @@
 package io.blockdb.cli.mirror;
 
+import io.blockdb.cli.postgres.SqlSession;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -2,6 +2,7 @@ package io.blockdb.cli.mirror;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.cli.postgres.SqlSession;
 import java.util.Locale;
 import java.util.function.Predicate;
 

@@ -1,6 +1,7 @@
 package io.blockdb.cli.mirror;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.postgres.SqlSession;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;

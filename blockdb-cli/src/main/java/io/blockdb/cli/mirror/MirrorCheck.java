@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Output;
+import io.blockdb.cli.postgres.SqlSession;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.db.Revision;
 import io.blockdb.text.CountFormat;

@@ -8,6 +8,8 @@ import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.postgres.PostgresUrl;
+import io.blockdb.cli.postgres.SqlSession;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.CallException;
@@ -83,7 +85,7 @@ public final class MirrorCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        PostgresUrl url = new PostgresUrl(to, session().streams()::variable);
+        PostgresUrl url = new PostgresUrl(to, "mirror", "--to", session().streams()::variable);
         List<TableName> names =
                 tables.stream().distinct().map(TableNames::parse).toList();
         checkArguments(names);

@@ -3,6 +3,7 @@ package io.blockdb.cli.mirror;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.postgres.SqlSession;
 import io.blockdb.client.wire.EntryCalls.WatchedEntry;
 import io.blockdb.db.Revision;
 import io.blockdb.text.Text;

@@ -59,6 +59,13 @@ public final class ProgressBar implements AutoCloseable {
         }
     }
 
+    /** Shows the state of work that has no known end. */
+    public void show(String detail) {
+        if (due()) {
+            print(title + ": " + detail);
+        }
+    }
+
     /** Sets what was done before this command began. */
     public void startAt(long done) {
         doneBefore = done;

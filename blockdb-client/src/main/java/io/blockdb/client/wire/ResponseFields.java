@@ -25,7 +25,8 @@ public final class ResponseFields {
         this.values = values;
     }
 
-    static ResponseFields parse(byte[] json) throws IOException {
+    /** Reads an object in UTF-8. */
+    public static ResponseFields parse(byte[] json) throws IOException {
         return new ResponseFields(JsonTree.parse(json));
     }
 

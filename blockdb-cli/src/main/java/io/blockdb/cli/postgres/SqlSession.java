@@ -1,4 +1,4 @@
-package io.blockdb.cli.mirror;
+package io.blockdb.cli.postgres;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -20,19 +20,22 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /** A connection to PostgreSQL. What is not committed is lost when it closes. */
-final class SqlSession implements AutoCloseable {
+public final class SqlSession implements AutoCloseable {
 
-    static final int NAME_BYTES_MAX = 63;
-    static final String LOCK_NOT_AVAILABLE = "55P03";
+    public static final int NAME_BYTES_MAX = 63;
+    public static final String LOCK_NOT_AVAILABLE = "55P03";
 
     private final Connection connection;
 
-    SqlSession(PostgresUrl url) throws SQLException {
+    public SqlSession(PostgresUrl url) throws SQLException {
+        this(url, false);
+    }
+
+    public SqlSession(PostgresUrl url, boolean autoCommit) throws SQLException {
         connection = url.connect();
         try {
             // No user's function may stand in for a built-in one, and no policy may hide a row. The keepalives free the
-            // lock
-            // of a mirror whose machine has gone.
+            // lock of a program whose machine has gone.
             execute("""
                     SET search_path = pg_catalog, pg_temp; SET row_security = off; SET standard_conforming_strings = on;
                     SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0;
@@ -41,14 +44,14 @@ final class SqlSession implements AutoCloseable {
             if (!encoding.equals("UTF8")) {
                 throw new SQLException("expected a database with the encoding UTF8, found " + encoding);
             }
-            connection.setAutoCommit(false);
+            connection.setAutoCommit(autoCommit);
         } catch (SQLException e) {
             connection.close();
             throw e;
         }
     }
 
-    void execute(String sql) throws SQLException {
+    public void execute(String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.setEscapeProcessing(false);
             statement.execute(sql);
@@ -56,7 +59,7 @@ final class SqlSession implements AutoCloseable {
     }
 
     /** Runs a statement. Returns false, and keeps the transaction, if it would wait longer than this for a lock. */
-    boolean executeWithin(int millis, String sql) throws SQLException {
+    public boolean executeWithin(int millis, String sql) throws SQLException {
         try {
             execute("SAVEPOINT wait; SET LOCAL lock_timeout = " + millis + "; " + sql
                     + "; SET LOCAL lock_timeout = DEFAULT");
@@ -71,7 +74,7 @@ final class SqlSession implements AutoCloseable {
     }
 
     /** Runs a statement, and returns its rows if it has any. NULL becomes an empty text. */
-    List<List<String>> run(String sql, Object... parameters) throws SQLException {
+    public List<List<String>> run(String sql, Object... parameters) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             for (int i = 0; i < parameters.length; i++) {
                 statement.setObject(i + 1, parameters[i]);
@@ -90,19 +93,29 @@ final class SqlSession implements AutoCloseable {
     }
 
     /** The first cell of a result, or an empty text. */
-    String value(String sql, Object... parameters) throws SQLException {
+    public String value(String sql, Object... parameters) throws SQLException {
         List<List<String>> rows = run(sql, parameters);
         return rows.isEmpty() ? "" : rows.get(0).get(0);
     }
 
     /** Inserts rows that have the binary format of COPY. */
-    void copy(String table, byte[] rows) throws SQLException {
-        CopyIn copy = connection.unwrap(PGConnection.class).getCopyAPI().copyIn("COPY " + table + " FROM STDIN BINARY");
+    public void copy(String table, byte[] rows) throws SQLException {
+        CopyIn copy = driver().getCopyAPI().copyIn("COPY " + table + " FROM STDIN BINARY");
         copy.writeToCopy(rows, 0, rows.length);
         copy.endCopy();
     }
 
-    void commit() throws SQLException {
+    /** What pgjdbc offers beyond JDBC. */
+    public PGConnection driver() throws SQLException {
+        return connection.unwrap(PGConnection.class);
+    }
+
+    /** Cuts the connection, even while another thread uses it. */
+    public void abort() throws SQLException {
+        connection.abort(Runnable::run);
+    }
+
+    public void commit() throws SQLException {
         connection.commit();
     }
 
@@ -111,16 +124,16 @@ final class SqlSession implements AutoCloseable {
         connection.close();
     }
 
-    static String identifier(String name) {
+    public static String identifier(String name) {
         return '"' + name.replace("\"", "\"\"") + '"';
     }
 
-    static String literal(String text) {
+    public static String literal(String text) {
         return "'" + text.replace("'", "''") + "'";
     }
 
     /** Cuts a text and appends digits of its hash. The result has at most {@code bytes} bytes. */
-    static String shorten(String text, int bytes, int digits) {
+    public static String shorten(String text, int bytes, int digits) {
         CharBuffer kept = CharBuffer.wrap(text);
         UTF_8.newEncoder().encode(kept, ByteBuffer.allocate(bytes - digits - 1), true);
         return kept.flip() + "_"
@@ -128,17 +141,17 @@ final class SqlSession implements AutoCloseable {
     }
 
     /** Whether a failure may pass: a lost connection, a deadlock, a lack of resources, a restart, a standby or a lock. */
-    static boolean isTransient(SQLException failure) {
+    public static boolean isTransient(SQLException failure) {
         return String.valueOf(failure.getSQLState()).matches("(08|40|53|57)...|25006|" + LOCK_NOT_AVAILABLE);
     }
 
     /** Whether a row, table, view, column or function is missing, is in the way, or has another definition. */
-    static boolean isSchemaMismatch(SQLException failure) {
+    public static boolean isSchemaMismatch(SQLException failure) {
         return String.valueOf(failure.getSQLState()).matches("23...|22P04|42(P01|P07|P13|P16|703|723|809)");
     }
 
     /** The message of a failure without its details, which may quote values. */
-    static String message(SQLException failure) {
+    public static String message(SQLException failure) {
         ServerErrorMessage said = failure instanceof PSQLException known ? known.getServerErrorMessage() : null;
         return String.valueOf(said == null ? failure.getMessage() : said.getMessage());
     }

@@ -1,4 +1,4 @@
-package io.blockdb.cli.mirror;
+package io.blockdb.cli.postgres;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -18,23 +18,32 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The address of a PostgreSQL database. Its text and its messages never have the password. */
-final class PostgresUrl {
+public final class PostgresUrl {
 
     private static final Pattern FORM = Pattern.compile("(?:jdbc:)?postgres(?:ql)?://"
             + "(?:(?<user>[^:/?]*)(?::(?<password>[^/?]*))?@)?"
             + "(?<hosts>(?:(?:[\\w.-]++|\\[[\\p{XDigit}:.]+])(?::\\d{1,5}+)?,?)++)"
             + "(?:/(?<database>[^/?@]*))?(?:\\?(?<query>\\w+=.*))?");
 
+    private final String argument;
     private final String place;
     private final Properties properties = new Properties();
 
-    /** @param variables returns an environment variable, or an empty text */
-    PostgresUrl(String text, UnaryOperator<String> variables) {
+    /**
+     * Parses an address.
+     *
+     * @param command the command, as PostgreSQL lists its connections
+     * @param argument where the user gave the text, for messages
+     * @param variables returns an environment variable, or an empty text
+     */
+    public PostgresUrl(String text, String command, String argument, UnaryOperator<String> variables) {
+        this.argument = argument;
         Matcher url = FORM.matcher(text);
         if (!url.matches()) {
             throw malformed();
         }
-        properties.putAll(Map.of("ApplicationName", "blockdb mirror", "tcpKeepAlive", "true", "loginTimeout", "30"));
+        properties.putAll(
+                Map.of("ApplicationName", "blockdb " + command, "tcpKeepAlive", "true", "loginTimeout", "30"));
         for (String name : List.of("user", "password", "sslmode", "sslrootcert")) {
             set(name, variables.apply("PG" + name.toUpperCase(Locale.ROOT)));
         }
@@ -52,13 +61,26 @@ final class PostgresUrl {
         place = url.group("hosts") + "/" + URLEncoder.encode(decode(url.group("database")), UTF_8);
     }
 
+    private PostgresUrl(PostgresUrl other, Map<String, String> more) {
+        argument = other.argument;
+        place = other.place;
+        properties.putAll(other.properties);
+        properties.putAll(more);
+    }
+
+    /** The same database, for connections that also take the commands of logical replication. */
+    public PostgresUrl forReplication() {
+        return new PostgresUrl(
+                this, Map.of("replication", "database", "preferQueryMode", "simple", "assumeMinServerVersion", "10"));
+    }
+
     private void set(String name, String value) {
         if (!value.isEmpty()) {
             properties.setProperty(name, value);
         }
     }
 
-    private static String decode(@Nullable String part) {
+    private String decode(@Nullable String part) {
         try {
             return part == null ? "" : URLDecoder.decode(part.replace("+", "%2B"), UTF_8);
         } catch (IllegalArgumentException quotesThePart) {
@@ -66,8 +88,8 @@ final class PostgresUrl {
         }
     }
 
-    private static UsageException malformed() {
-        return new UsageException("--to: expected postgresql://USER@HOST:PORT/DATABASE, with special characters"
+    private UsageException malformed() {
+        return new UsageException(argument + ": expected postgresql://USER@HOST:PORT/DATABASE, with special characters"
                 + " percent-encoded. Give the password in PGPASSWORD or ~/.pgpass");
     }
 

@@ -1,0 +1,141 @@
+package io.blockdb.cli.follow;
+
+import io.blockdb.cli.output.Cancellation;
+import io.blockdb.cli.postgres.SqlSession;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.replication.LogSequenceNumber;
+import org.postgresql.replication.PGReplicationStream;
+
+/**
+ * The messages of a slot. A thread reads a little ahead, and keeps the connection alive while BlockDB is slow.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class ChangeStream implements AutoCloseable {
+
+    private static final int QUEUE_BYTES = 1 << 20;
+    private static final long STATUS_MILLIS = 100;
+    private static final long IDLE_PAUSE_MILLIS = 4;
+
+    private final SqlSession replication;
+    private final PGReplicationStream stream;
+    private final BlockingQueue<Queued> queue = new LinkedBlockingQueue<>();
+    private final Semaphore room = new Semaphore(QUEUE_BYTES);
+    private final Thread reader = new Thread(this::read, "blockdb-follow-stream");
+    private volatile long confirmed;
+    private volatile @Nullable Throwable failure;
+
+    /** When the reader last sent a status. */
+    private long statusAt = System.nanoTime();
+
+    /** The room that was freed, but not yet given back. Waking the reader for each message would be slow. */
+    private int freed;
+
+    private record Queued(LogMessage message, int bytes) {}
+
+    /** Begins where the slot was last confirmed. */
+    ChangeStream(SqlSession replication, String slot, FollowerName name) throws SQLException {
+        this.replication = replication;
+        stream = replication
+                .driver()
+                .getReplicationAPI()
+                .replicationStream()
+                .logical()
+                .withSlotName(slot)
+                .withSlotOption("proto_version", 1)
+                .withSlotOption("publication_names", name.inSource())
+                .withSlotOption("messages", true)
+                // The driver would otherwise confirm what the ledger does not have.
+                .withAutomaticFlush(false)
+                .withStatusInterval(20, TimeUnit.SECONDS)
+                .start();
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    /** The next message, or null if none comes in this time. */
+    @Nullable
+    LogMessage poll(long millis) throws SQLException {
+        if (freed > QUEUE_BYTES / 4 || queue.isEmpty()) {
+            room.release(freed);
+            freed = 0;
+        }
+        try {
+            Queued next = queue.poll(millis, TimeUnit.MILLISECONDS);
+            if (next != null) {
+                freed += next.bytes();
+                return next.message();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new Cancellation.CancelledException();
+        }
+        if (failure instanceof SQLException known) {
+            throw known;
+        } else if (failure != null) {
+            throw new IllegalStateException(failure);
+        }
+        return null;
+    }
+
+    /** Lets PostgreSQL forget all commits before an LSN. */
+    void confirm(long lsn) {
+        confirmed = lsn;
+    }
+
+    private void read() {
+        try {
+            boolean inTransaction = false;
+            for (long reported = 0; ; sendStatus()) {
+                if (stream.isClosed()) {
+                    throw new SQLException("the server has ended the replication", Source.CONNECTION_FAILURE);
+                }
+                ByteBuffer bytes = stream.readPending();
+                LogMessage message = bytes == null ? null : LogMessage.decode(bytes);
+                if (bytes != null && message != null) {
+                    inTransaction = !(message instanceof LogMessage.Commit);
+                    enqueue(message, bytes.limit());
+                } else if (!inTransaction && stream.getLastReceiveLSN().asLong() > reported) {
+                    reported = stream.getLastReceiveLSN().asLong();
+                    enqueue(new LogMessage.Keepalive(reported), Long.BYTES);
+                } else if (bytes == null) {
+                    Thread.sleep(IDLE_PAUSE_MILLIS);
+                }
+            }
+        } catch (SQLException | InterruptedException | RuntimeException | Error e) {
+            failure = e;
+        }
+    }
+
+    private void enqueue(LogMessage message, int length) throws SQLException, InterruptedException {
+        int bytes = Math.min(length, QUEUE_BYTES);
+        while (!room.tryAcquire(bytes, STATUS_MILLIS, TimeUnit.MILLISECONDS)) {
+            sendStatus();
+        }
+        queue.add(new Queued(message, bytes));
+    }
+
+    private void sendStatus() throws SQLException {
+        LogSequenceNumber lsn = LogSequenceNumber.valueOf(confirmed);
+        long millis = lsn.equals(stream.getLastFlushedLSN()) ? STATUS_MILLIS : IDLE_PAUSE_MILLIS;
+        if (System.nanoTime() - statusAt >= TimeUnit.MILLISECONDS.toNanos(millis)) {
+            stream.setFlushedLSN(lsn);
+            stream.setAppliedLSN(lsn);
+            stream.forceUpdateStatus();
+            statusAt = System.nanoTime();
+        }
+    }
+
+    /** Cuts the connection, because an orderly end would first read the rest of a transaction into memory. */
+    @Override
+    public void close() throws SQLException {
+        reader.interrupt();
+        replication.abort();
+    }
+}

@@ -1,0 +1,159 @@
+package io.blockdb.cli.follow;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.cli.follow.TableComparison.Outcome;
+import io.blockdb.cli.output.Output;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** The result of a check: what differs, and what it could not compare. */
+final class CheckReport {
+
+    /** How many keys are listed for each outcome. */
+    private static final int LISTED_MAX = 100;
+
+    private final Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
+    private final Map<RowKey, Outcome> listed = new LinkedHashMap<>();
+    private final List<String> gaps = new ArrayList<>();
+    private final FollowState state;
+    private final List<SourceTable> tables;
+    private final long lsn;
+    private final long behind;
+    private final boolean running;
+
+    /** @param behind how many changes were only in PostgreSQL's log */
+    CheckReport(FollowState state, List<SourceTable> tables, long lsn, long behind, boolean running) {
+        this.state = state;
+        this.tables = tables;
+        this.lsn = lsn;
+        this.behind = behind;
+        this.running = running;
+        tables.stream()
+                .map(table -> FollowSetup.gap(state.table(table.name()), table))
+                .filter(Objects::nonNull)
+                .forEach(gaps::add);
+    }
+
+    void add(Outcome outcome, RowKey key) {
+        if (counts.merge(outcome, 1L, Long::sum) <= LISTED_MAX && (outcome.differs() || outcome == Outcome.ERASED)) {
+            listed.put(key, outcome);
+        }
+    }
+
+    private long count(Outcome... outcomes) {
+        return Stream.of(outcomes)
+                .mapToLong(outcome -> counts.getOrDefault(outcome, 0L))
+                .sum();
+    }
+
+    private long differences() {
+        return count(Outcome.CHANGED, Outcome.MISSING, Outcome.EXTRA);
+    }
+
+    boolean passed() {
+        return differences() == 0 && gaps.isEmpty();
+    }
+
+    private List<String> remarks() {
+        List<String> remarks = new ArrayList<>();
+        gaps.forEach(gap -> remarks.add("Unrecorded gap: " + gap));
+        if (behind > 0) {
+            remarks.add("The ledger is behind: the check took " + CountFormat.format(behind, "change")
+                    + " from PostgreSQL's log" + (running ? "" : ". The follower is not running"));
+        }
+        state.awaitingComparison(tables)
+                .forEach(table -> remarks.add("The follower has yet to compare " + table.name()));
+        if (listed.entrySet().stream()
+                .anyMatch(row -> row.getValue() == Outcome.CHANGED
+                        && state.table(row.getKey().table()).events())) {
+            remarks.add("No repair changes an event. Undo its update, or delete it from the outbox");
+        }
+        if (count(Outcome.HASHED) > 0) {
+            remarks.add(
+                    "Compared by their hashes: large columns of " + CountFormat.format(count(Outcome.HASHED), "row"));
+        }
+        state.incidents().forEach(incident -> remarks.add("Recorded " + incident));
+        if (state.incidents().size() == FollowState.INCIDENTS_MAX) {
+            remarks.add("The table of transactions may have older gaps and repairs");
+        }
+        return remarks;
+    }
+
+    private List<String> unchecked() {
+        List<String> parts = new ArrayList<>();
+        state.followed().stream()
+                .filter(name -> tables.stream().noneMatch(table -> table.name().equals(name)))
+                .forEach(name -> parts.add("the table " + name));
+        tables.stream()
+                .filter(table -> !table.omitted().isEmpty())
+                .forEach(table -> parts.add("the generated columns " + table.omitted() + " of " + table.name()));
+        if (count(Outcome.DELETED_EVENT) > 0) {
+            parts.add(CountFormat.format(count(Outcome.DELETED_EVENT), "event") + " that only the ledger has");
+        }
+        if (count(Outcome.OLDER_EVENT) > 0) {
+            parts.add("added and dropped columns of " + CountFormat.format(count(Outcome.OLDER_EVENT), "event"));
+        }
+        parts.add("edits that were undone or overwritten since, and the ledger's signatures");
+        return parts;
+    }
+
+    void print(Output out) throws IOException {
+        long erased = count(Outcome.ERASED);
+        if (passed()) {
+            out.line("✓ The ledger" + (behind > 0 ? ", with the changes that wait for it," : "")
+                    + " matches PostgreSQL at " + Source.lsnText(lsn) + ": "
+                    + CountFormat.format(count(Outcome.EQUAL, Outcome.HASHED, Outcome.OLDER_EVENT), "row") + " in "
+                    + CountFormat.format(tables.size(), "table")
+                    + (erased == 0 ? "" : ", except for " + CountFormat.format(erased, "erased row")));
+        } else if (differences() == 0) {
+            out.line("✗ The rows match, but the history may lack changes. --repair records that");
+        } else {
+            out.line("✗ The ledger differs from PostgreSQL in " + CountFormat.format(differences(), "row")
+                    + ". --repair writes what PostgreSQL has");
+        }
+        List<String> lines = new ArrayList<>();
+        listed.forEach((key, outcome) -> lines.add(word(outcome) + ": " + key));
+        if (differences() + erased > listed.size()) {
+            lines.add("and " + CountFormat.format(differences() + erased - listed.size()) + " more");
+        }
+        lines.addAll(remarks());
+        unchecked().forEach(part -> lines.add("Not checked: " + part));
+        for (String line : lines) {
+            out.line("  " + Text.printable(line));
+        }
+    }
+
+    void writeJson(JsonGenerator json) throws IOException {
+        json.writeBooleanField("matches", passed());
+        json.writeStringField("lsn", Source.lsnText(lsn));
+        json.writeNumberField("behind", behind);
+        json.writeBooleanField("follower_running", running);
+        for (Outcome outcome : Outcome.values()) {
+            json.writeNumberField(word(outcome), count(outcome));
+        }
+        json.writeArrayFieldStart("rows");
+        for (Map.Entry<RowKey, Outcome> row : listed.entrySet()) {
+            json.writeStartObject();
+            json.writeStringField("finding", word(row.getValue()));
+            json.writeStringField("table", row.getKey().table().toString());
+            json.writeStringField("key", row.getKey().text());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        JsonText.writeStrings(json, "remarks", remarks());
+        JsonText.writeStrings(json, "not_checked", unchecked());
+    }
+
+    private static String word(Outcome outcome) {
+        return outcome.name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,208 @@
+package io.blockdb.cli.follow;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.postgres.PostgresUrl;
+import io.blockdb.cli.postgres.SqlSession;
+import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.client.wire.JsonTree;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code follow}: keeps the history of PostgreSQL tables in the ledger, checks it, or ends it. */
+@Command(
+        name = "follow",
+        description = "Copy tables of PostgreSQL to a server, and record each change of them.",
+        footer = {
+            "",
+            "PostgreSQL 14 or newer needs wal_level = logical, and a user with REPLICATION. The follower remembers its",
+            "tables, continues where it stopped, and waits for a server that goes away. While it is stopped,",
+            "PostgreSQL keeps its log: end it for good with --remove.",
+            "",
+            "Examples:",
+            "  blockdb-cli follow postgresql://ann@db/shop --url http://127.0.0.1:8080 --table public.invoices",
+            "  blockdb-cli follow postgresql://ann@db/shop --url http://127.0.0.1:8080 --check"
+        })
+public final class FollowCommand extends BaseCommand {
+
+    @Parameters(
+            paramLabel = "SOURCE",
+            description =
+                    "postgresql://USER@HOST:PORT/DATABASE, with parameters of pgjdbc such as ?sslmode=verify-full."
+                            + " The password comes from PGPASSWORD or ~/.pgpass.")
+    private String address;
+
+    @Option(
+            names = {"-t", "--table"},
+            paramLabel = "SCHEMA.TABLE",
+            description = "A table to follow. Repeat it for each table.")
+    private List<String> tables = new ArrayList<>();
+
+    @Option(
+            names = "--events",
+            paramLabel = "SCHEMA.TABLE",
+            description = "An outbox: keep each inserted row, and ignore deletes. May be repeated.")
+    private List<String> outboxes = new ArrayList<>();
+
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "The follower's name, for its slot and its own tables; default: that of the database.")
+    private @Nullable String name;
+
+    @Option(names = "--once", description = "End when the ledger has what was committed before the start.")
+    private boolean once;
+
+    @Option(names = "--check", description = "Change nothing, and compare every row with its record.")
+    private boolean check;
+
+    @Option(
+            names = "--repair",
+            description = "Record a gap if there is one, make the records equal to the rows, and go on.")
+    private boolean repair;
+
+    @Option(
+            names = "--remove",
+            description =
+                    "Stop following the named tables, or all. With the last one, drop the slot and the publication.")
+    private boolean remove;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        PostgresUrl url = new PostgresUrl(address, "follow", "SOURCE", session().streams()::variable);
+        if ((check && remove) || ((check || remove) && (once || repair))) {
+            throw new UsageException("--check and --remove cannot be combined with each other, --once or --repair");
+        }
+        boolean json = format() == OutputFormat.JSON;
+        FollowerName chosen = name == null ? null : new FollowerName(name);
+        Map<TableName, Boolean> named = named();
+        try {
+            if (check) {
+                CheckReport report = check(url, chosen, named.keySet());
+                if (json) {
+                    print(report::writeJson);
+                } else {
+                    report.print(out());
+                }
+                return report.passed() ? ExitCode.DONE : ExitCode.NO;
+            }
+            String result = remove ? remove(url, chosen, named.keySet()) : follow(url, chosen, named);
+            if (json) {
+                print(fields -> fields.writeStringField("message", result));
+            } else {
+                out().line(Text.printable(result));
+            }
+            return ExitCode.DONE;
+        } catch (FollowException e) {
+            return e.report(messages());
+        } catch (SQLException e) {
+            String advice = "53400".equals(e.getSQLState())
+                    ? ". Raise max_replication_slots: a follower needs two, and a check two more"
+                    : "";
+            throw new IOException(url + ": " + SqlSession.message(e) + advice, e);
+        }
+    }
+
+    private void print(JsonTree.Content fields) throws IOException {
+        out().line(new String(JsonTree.write(fields), UTF_8));
+    }
+
+    /** For each table of the command, whether it is an outbox. */
+    private Map<TableName, Boolean> named() {
+        Map<TableName, Boolean> named = new TreeMap<>();
+        tables.forEach(table -> named.put(SourceCatalog.parseName(table), false));
+        for (String outbox : outboxes) {
+            if (Boolean.FALSE.equals(named.put(SourceCatalog.parseName(outbox), true))) {
+                throw new UsageException(outbox + " is named by both --table and --events: choose one");
+            }
+        }
+        return named;
+    }
+
+    private RemoteDatabase server() throws IOException {
+        return RemoteDatabaseProvider.required(root(), "follow");
+    }
+
+    private String follow(PostgresUrl url, @Nullable FollowerName chosen, Map<TableName, Boolean> named)
+            throws IOException, SQLException {
+        try (FollowProgress progress = new FollowProgress(session(), "Following")) {
+            new Follower(server(), named, once, repair, progress).run(url, chosen);
+            return "Recorded " + CountFormat.format(progress.written(), "change");
+        }
+    }
+
+    private CheckReport check(PostgresUrl url, @Nullable FollowerName chosen, Set<TableName> named)
+            throws IOException, SQLException {
+        try (FollowProgress progress = new FollowProgress(session(), "Checking");
+                Source source = new Source(url, chosen)) {
+            return new FollowCheck(source, server(), progress).run(named);
+        }
+    }
+
+    /** Without named tables this needs no BlockDB, so that it can always save PostgreSQL's disk. */
+    private String remove(PostgresUrl url, @Nullable FollowerName chosen, Set<TableName> named)
+            throws IOException, SQLException {
+        try (FollowProgress progress = new FollowProgress(session(), "Removing");
+                Source source = new Source(url, chosen)) {
+            progress.await(
+                    source::tryLock, true, "the follower '" + source.name().text() + "' is running");
+            progress.awaitSlot(source, true);
+            if (!named.isEmpty() && removeTables(source, named, progress)) {
+                return "Stopped following " + named + ". The records stay";
+            }
+            Publication publication = new Publication(source);
+            if (source.slot() == null && publication.oid() == 0) {
+                return "PostgreSQL has no slot or publication " + source.name().inSource();
+            }
+            source.dropSlot();
+            publication.drop();
+            return "Removed the slot and the publication " + source.name().inSource() + ". The records stay";
+        }
+    }
+
+    /** Returns whether other tables are still followed. */
+    private boolean removeTables(Source source, Set<TableName> named, FollowProgress progress)
+            throws IOException, SQLException {
+        try (LedgerWriter writer = new LedgerWriter(server(), source.name(), progress)) {
+            FollowCheck.requireFollowed(
+                    named,
+                    writer.hasPosition() ? writer.position().state().tables().keySet() : List.of());
+            FollowState state = writer.position().state();
+            boolean others = !named.containsAll(state.followed());
+            for (TableName table : named) {
+                if (others) {
+                    new Publication(source).remove(state.table(table).membership());
+                }
+                state = state.marked(table, FollowState.Status.REMOVED);
+            }
+            if (!state.equals(writer.position().state())) {
+                writer.recordGap(
+                        others ? writer.position().with(state) : Position.beforeSlot(state),
+                        "stopped following " + named);
+            }
+            return others;
+        }
+    }
+}

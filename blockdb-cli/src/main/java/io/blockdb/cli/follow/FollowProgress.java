@@ -1,0 +1,177 @@
+package io.blockdb.cli.follow;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.output.ProgressBar;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.Text;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/** What a follower tells its user: a status line, what it waits for, and when its slot endangers the source. */
+final class FollowProgress implements AutoCloseable {
+
+    private static final long RETAINED_BYTES_HARMLESS = 1L << 30;
+
+    private final CliSession session;
+    private final ProgressBar bar;
+    private final Interval slotPeriod = new Interval(Duration.ofSeconds(1));
+    private final Interval warningPeriod = new Interval(Duration.ofMinutes(1));
+    private final Set<String> warnedOnce = new HashSet<>();
+    private final Set<String> warnedLately = new HashSet<>();
+    private String retention = "";
+    private long endOfLog;
+    private long written;
+    private boolean upToDate;
+
+    interface Condition {
+        boolean holds() throws SQLException;
+    }
+
+    FollowProgress(CliSession session, String title) {
+        this.session = session;
+        this.bar = new ProgressBar(session, title, true);
+    }
+
+    void wrote(int rows) {
+        written += rows;
+        session.cancellation().check();
+    }
+
+    long written() {
+        return written;
+    }
+
+    void showComparing(Source source, TableName table, long done, long estimate) throws SQLException {
+        if (isDue(source)) {
+            String rows = CountFormat.format(done, "row") + " of " + Text.printable(table.toString());
+            if (done < estimate) {
+                bar.show(done, estimate, rows);
+            } else {
+                bar.show(rows);
+            }
+        }
+    }
+
+    /** @param backlogEnd the LSN from which on the follower is up to date */
+    void showStreaming(Source source, TransactionAssembler assembler, long backlogEnd) throws SQLException {
+        long lsn = assembler.position().lsn();
+        if (!upToDate && assembler.isRecognised() && lsn >= backlogEnd) {
+            upToDate = true;
+            note("the ledger is up to date, and follows new changes");
+        }
+        // The end of the log is up to a second old, so a follower that keeps pace has passed it.
+        long behind = Math.max(0, endOfLog - lsn);
+        if (isDue(source)) {
+            long committed = assembler.pendingSince();
+            long millis =
+                    behind == 0 || committed == 0 ? 0 : Math.max(0, System.currentTimeMillis() - committed / 1_000);
+            bar.show("lag " + millis / 1_000 + " s (" + Sizes.format(behind) + "), "
+                    + CountFormat.format(written, "change") + retention);
+        }
+    }
+
+    private boolean isDue(Source source) throws SQLException {
+        if (slotPeriod.isDue()) {
+            watchSlot(source);
+        }
+        return bar.due();
+    }
+
+    /** Warns of retained WAL. The query also notices a shutdown of PostgreSQL, which would wait for the stream. */
+    void watchSlot(Source source) throws SQLException {
+        endOfLog = source.endOfLog();
+        Source.Slot slot = source.slot();
+        if (slot == null || slot.lost()) {
+            return;
+        }
+        Long safe = slot.safe();
+        String left = safe == null ? "" : Sizes.format(Math.max(0, safe));
+        retention = ", WAL kept " + Sizes.format(slot.retained()) + (safe == null ? "" : ", room for " + left);
+        if (safe == null) {
+            warnOnce(
+                    "max_slot_wal_keep_size is unlimited, so PostgreSQL's disk can fill up while the follower is stopped");
+        }
+        if (slot.retained() > (safe == null ? RETAINED_BYTES_HARMLESS : safe)) {
+            warn(
+                    "slot",
+                    "the slot keeps " + Sizes.format(slot.retained()) + " of WAL"
+                            + (safe == null ? "" : ", and PostgreSQL gives it up after " + left + " more")
+                            + ". Let the follower catch up, end long transactions, or run follow with --remove");
+        }
+    }
+
+    /** PostgreSQL frees a slot a moment after its connection has ended. */
+    void awaitSlot(Source source, boolean briefly) throws SQLException {
+        await(
+                () -> {
+                    Source.Slot slot = source.slot();
+                    return slot == null || !slot.active();
+                },
+                briefly,
+                "another connection uses the slot " + source.name().inSource());
+    }
+
+    /** @param briefly whether to fail if the obstacle stays */
+    void await(Condition condition, boolean briefly, String obstacle) throws SQLException {
+        Interval patience = new Interval(Duration.ofSeconds(briefly ? 10 : 1));
+        for (long millis = 5; !condition.holds(); millis = Math.min(2 * millis, 500)) {
+            if (patience.isDue()) {
+                if (briefly) {
+                    throw new SQLException(obstacle + ". Stop it first");
+                }
+                warnOnce("waiting, because " + obstacle);
+            }
+            pause(millis);
+        }
+    }
+
+    void failed(String message) {
+        upToDate = false;
+        warn("trying again after a failure: " + message);
+    }
+
+    void warnOf(Notes notes) {
+        notes.keys().forEach((kind, keys) -> warn(kind.name(), keys.iterator().next() + ": " + kind.meaning));
+    }
+
+    void warn(String message) {
+        warn(message, message);
+    }
+
+    /** Warns of each topic once a minute. */
+    private void warn(String topic, String message) {
+        if (warningPeriod.isDue()) {
+            warnedLately.clear();
+        }
+        if (warnedLately.add(topic)) {
+            bar.clear();
+            session.messages().warning(message);
+        }
+    }
+
+    void warnOnce(String message) {
+        if (warnedOnce.add(message)) {
+            warn(message);
+        }
+    }
+
+    void note(String message) {
+        bar.clear();
+        session.messages().note(message);
+    }
+
+    /** Waits, unless the user cancels the command. */
+    void pause(long millis) {
+        session.cancellation().pause(TimeUnit.MILLISECONDS.toNanos(millis));
+    }
+
+    @Override
+    public void close() {
+        bar.close();
+    }
+}

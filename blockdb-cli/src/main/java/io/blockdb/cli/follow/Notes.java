@@ -1,0 +1,47 @@
+package io.blockdb.cli.follow;
+
+import java.util.EnumMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** The keys of a part whose records are not simply their rows. */
+final class Notes {
+
+    enum Kind {
+        WITHHELD("the row's value was erased, so its changes are not written"),
+        HASHED("the row has over 4 MB, so hashes replace its largest columns"),
+        INCOMPLETE("the log lacks a long value, which a comparison will add"),
+        UPDATED_EVENT("an event was updated, and the ledger keeps its first value"),
+        REUSED_EVENT_KEY("an event has the key of an earlier one, and is not stored");
+
+        final String meaning;
+
+        Kind(String meaning) {
+            this.meaning = meaning;
+        }
+    }
+
+    private final Map<Kind, Set<RowKey>> keys = new EnumMap<>(Kind.class);
+    private int weight;
+
+    void add(Kind kind, RowKey key) {
+        if (keys.computeIfAbsent(kind, unused -> new LinkedHashSet<>()).add(key)) {
+            weight += key.weight();
+        }
+    }
+
+    Map<Kind, Set<RowKey>> keys() {
+        return keys;
+    }
+
+    int weight() {
+        return weight;
+    }
+
+    Notes copy() {
+        Notes copy = new Notes();
+        keys.forEach((kind, noted) -> noted.forEach(key -> copy.add(kind, key)));
+        return copy;
+    }
+}

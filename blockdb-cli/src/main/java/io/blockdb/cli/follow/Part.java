@@ -1,0 +1,99 @@
+package io.blockdb.cli.follow;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Author;
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.JsonTree;
+import io.blockdb.text.WriteLimits;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * A transaction or a comparison, or as much of one as fits into a batch. It gets a record in the table of transactions.
+ *
+ * @param position the position after it
+ * @param number counts the parts from 1
+ * @param details further fields of its record, as JSON
+ */
+record Part(
+        Position position,
+        String kind,
+        long lsn,
+        long number,
+        boolean complete,
+        Map<String, String> details,
+        Author author,
+        List<RowWrite> rows,
+        Notes notes) {
+
+    static final String COMMIT = "commit";
+    static final String COPY = "copy";
+    static final String REPAIR = "repair";
+    static final String GAP = "gap";
+
+    /** These leave room in a batch for the position, the record and a context. */
+    static final int ROWS_MAX = WriteLimits.BATCH_OPERATIONS - 10;
+
+    static final int WEIGHT_MAX = 7_000_000;
+
+    int weight() {
+        int weight = 256 + notes.weight();
+        for (String detail : details.values()) {
+            weight += 3 * detail.length();
+        }
+        for (RowWrite row : rows) {
+            weight += row.weight();
+        }
+        return weight;
+    }
+
+    /** {@code EPOCH/LSN/PART} in fixed width, so that keys have the order of the log. */
+    String key() {
+        return padded(position.state().epoch(), 4) + "/"
+                + HexFormat.of().withUpperCase().toHexDigits(lsn) + "/" + padded(number, 8);
+    }
+
+    private static String padded(long value, int width) {
+        String digits = Long.toString(value);
+        return "0".repeat(Math.max(0, width - digits.length())) + digits;
+    }
+
+    byte[] toJson(List<RowKey> written, Notes all) {
+        return JsonTree.write(json -> {
+            json.writeStringField("kind", kind);
+            for (Map.Entry<String, String> detail : new TreeMap<>(details).entrySet()) {
+                json.writeFieldName(detail.getKey());
+                json.writeRawValue(detail.getValue());
+            }
+            json.writeNumberField("part", number);
+            json.writeBooleanField("complete", complete);
+            writeKeys(json, "rows", written);
+            if (!all.keys().isEmpty()) {
+                json.writeObjectFieldStart("notes");
+                for (Map.Entry<Notes.Kind, Set<RowKey>> note : all.keys().entrySet()) {
+                    writeKeys(json, note.getKey().name().toLowerCase(Locale.ROOT), note.getValue());
+                }
+                json.writeEndObject();
+            }
+        });
+    }
+
+    private static void writeKeys(JsonGenerator json, String field, Collection<RowKey> keys) throws IOException {
+        Map<TableName, List<String>> tables = new LinkedHashMap<>();
+        keys.forEach(key ->
+                tables.computeIfAbsent(key.table(), unused -> new ArrayList<>()).add(key.text()));
+        json.writeObjectFieldStart(field);
+        for (Map.Entry<TableName, List<String>> table : tables.entrySet()) {
+            JsonText.writeStrings(json, table.getKey().toString(), table.getValue());
+        }
+        json.writeEndObject();
+    }
+}

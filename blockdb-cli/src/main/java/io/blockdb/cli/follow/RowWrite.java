@@ -1,0 +1,46 @@
+package io.blockdb.cli.follow;
+
+import io.blockdb.client.wire.Write;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the source has done to one key.
+ *
+ * @param value null for a delete
+ * @param origin the key that the row had before. If the row is erased there, it stays erased
+ */
+record RowWrite(RowKey key, byte @Nullable [] value, RowKey origin, Mode mode) {
+
+    enum Mode {
+        /** The key's earlier row has gone. */
+        REPLACE,
+        /** The key probably has no record. An erased one stays. */
+        INSERT,
+        /** The key's record may be that of another row. An erased one stays. */
+        UNCERTAIN,
+        /** Any record stays. */
+        EVENT
+    }
+
+    int weight() {
+        return key.weight() + (value == null ? 0 : value.length);
+    }
+
+    /** Returns the write for the records under the key and the origin, or null if nothing may be written. */
+    @Nullable
+    Write resolve(StoredRow stored, StoredRow atOrigin, Notes notes) {
+        if (mode == Mode.EVENT && stored.exists()) {
+            notes.add(Notes.Kind.REUSED_EVENT_KEY, key);
+            return null;
+        }
+        if ((value != null && atOrigin.erased()) || (stored.erased() && mode != Mode.REPLACE)) {
+            notes.add(Notes.Kind.WITHHELD, key);
+            return stored.erased() ? null : write(StoredRow.WITHHELD, stored);
+        }
+        return value == null && !stored.exists() ? null : write(value, stored);
+    }
+
+    private Write write(byte @Nullable [] bytes, StoredRow stored) {
+        return new Write(key.table(), key.bytes(), bytes, 0, 0, stored.sequence());
+    }
+}

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import java.util.concurrent.locks.LockSupport;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Operation;
@@ -39,6 +40,8 @@ final class MemberKeys {
     private static final long SIGN_MILLIS = 60_000;
 
     private static final long ANSWER_MILLIS = 2_000;
+    private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** The servers of a new generation join one after the other. Each keeps its key if it comes within this time. */
@@ -79,6 +82,14 @@ final class MemberKeys {
     /** Whether this member can sign, or no other member can help it to. Until then it needs the others. */
     boolean isSettled() {
         return settled;
+    }
+
+    /** A new member serves before its key is introduced. The wait has a limit, because two such members ask each other. */
+    void awaitSettled() {
+        long begin = System.nanoTime();
+        while (!settled && System.nanoTime() - begin < SETTLE_NANOS && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(POLL_NANOS);
+        }
     }
 
     /** This member was removed, so its key is retired. */

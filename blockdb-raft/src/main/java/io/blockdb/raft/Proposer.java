@@ -53,6 +53,7 @@ final class Proposer implements Replication {
     private final Supplier<String> refusal;
     private final RulesVersionGate gate;
     private final DivergenceDetector divergenceDetector;
+    private final MemberKeys keys;
     private final MemberThreads threads;
     private final long process = ThreadLocalRandom.current().nextLong();
     private final AtomicLong numbers = new AtomicLong();
@@ -110,6 +111,7 @@ final class Proposer implements Replication {
             Supplier<String> refusal,
             RulesVersionGate gate,
             DivergenceDetector divergenceDetector,
+            MemberKeys keys,
             MemberThreads threads) {
         this.group = group;
         this.channels = channels;
@@ -117,6 +119,7 @@ final class Proposer implements Replication {
         this.refusal = refusal;
         this.gate = gate;
         this.divergenceDetector = divergenceDetector;
+        this.keys = keys;
         this.threads = threads;
     }
 
@@ -336,6 +339,11 @@ final class Proposer implements Replication {
             throw new CannotSignException("this member signs nothing: " + reason.getMessage(), reason);
         }
         divergenceDetector.requireSameRoot(blocks, root);
+    }
+
+    @Override
+    public void awaitKey() {
+        keys.awaitSettled();
     }
 
     @Override

@@ -104,12 +104,12 @@ public final class RaftMember implements AutoCloseable {
                 host.releases,
                 () -> shard == 0 || host.isUpgraded(),
                 this::openDatabase);
-        this.proposer =
-                new Proposer(group, channels, this::submit, this::writeRefusal, gate, divergenceDetector, threads);
-        this.reads =
-                new LinearizableReads(group, channels, proposer, config.times().election());
         this.keys = new MemberKeys(
                 group, channels, peerDirectory, this::openDatabase, KeyFiles.in(config.directory(), options));
+        this.proposer =
+                new Proposer(group, channels, this::submit, this::writeRefusal, gate, divergenceDetector, keys, threads);
+        this.reads =
+                new LinearizableReads(group, channels, proposer, config.times().election());
         this.membership = new Membership(
                 group, channels, peerDirectory, gate, config.peers(), proposer::proposeNothing, keys::retire);
         this.failover = new FastFailover(group, channels, workers);

@@ -11,14 +11,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 final class QuorumSignerTest {
-    /** Until the next block, the newest checkpoint of a new member is the one that introduced its key. */
+    /**
+     * A new member serves a moment before its key is introduced. Until the next block, its newest checkpoint is then the one
+     * of that introduction.
+     */
     @Test
     void aMemberThatHasJustJoinedSignsWithItsOwnKey(@TempDir Path temp) throws IOException {
         try (Members members = new Members(temp, "a", "b")) {
             members.startAll();
-            Members.await(
-                    "both can sign",
-                    () -> members.member("a").canSign() && members.member("b").canSign());
             for (String name : List.of("a", "b")) {
                 List<String> signatures =
                         Members.signatures(members.member(name).cosignedCheckpoint());

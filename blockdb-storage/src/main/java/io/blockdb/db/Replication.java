@@ -44,6 +44,9 @@ public interface Replication {
      */
     void awaitAgreement(long blocks, Hash root) throws IOException;
 
+    /** Waits some seconds if another node is about to introduce this node's key. The caller holds no lock. */
+    default void awaitKey() {}
+
     /**
      * Called before a batch is proposed that needs a higher level of the rules than the ledger has.
      *

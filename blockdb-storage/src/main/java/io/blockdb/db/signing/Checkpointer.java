@@ -330,6 +330,9 @@ final class Checkpointer {
 
     /** @param shared whether to sign also what was written during the wait, for the callers that wait behind this one */
     private Checkpoint covering(long blocks, boolean shared) throws IOException {
+        if (newest == null && replication != null) {
+            replication.awaitKey();
+        }
         long end = blocks;
         SignedCheckpoint signed = newest;
         for (boolean first = true; signed == null || !signed.covers(blocks); first = false) {

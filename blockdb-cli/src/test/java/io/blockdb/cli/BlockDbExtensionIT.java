@@ -29,7 +29,7 @@ class BlockDbExtensionIT {
         client.put(Key.of("key"), server.url());
         ProcessHandle.current()
                 .children()
-                .filter(child -> child.info().commandLine().orElse("").endsWith("--port=0"))
+                .filter(child -> child.info().commandLine().orElse("").endsWith("--port=0 --stop-at-eof"))
                 .forEach(SERVERS::add);
     }
 

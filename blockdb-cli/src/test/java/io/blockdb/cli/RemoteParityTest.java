@@ -327,7 +327,7 @@ class RemoteParityTest {
         same("diff", "-t", "people", "--output", "jsonl").done();
         same("diff", "-t", "peopel", "--count");
         same("diff", "--from", "99999");
-        same("log", "--output", "jsonl").done();
+        assertEquals(ExitCode.DONE, same("log", "--output", "jsonl").exit());
         same("log", "-t", "peopel");
         same("log", "--from", "99999");
         same("log", "--from", "2", "--to", "1");

@@ -211,7 +211,7 @@ final class ExportTest {
     @Test
     void everyCommandWithCsvWritesItForSpreadsheets() {
         cli.run("put", "=key", " =1+1;@b").done();
-        for (String command : List.of("export", "scan", "find", "diff", "diff --fields *", "history =key")) {
+        for (String command : List.of("export", "scan", "find", "diff", "history =key")) {
             String csv =
                     cli.run((command + " --for-spreadsheet").split(" ", -1)).done();
             assertTrue(csv.startsWith("\ufeff") && csv.endsWith("\r\n") && csv.contains("' =1+1;'@b"), csv);

@@ -165,4 +165,28 @@ class LogCommandTest {
                 run(0, "evidence -t books --from 2025-03-31 --yes --output", file.toString()));
         run(0, "check", file.toString(), "--key", run(0, "key").out().strip());
     }
+
+    @Test
+    void aSpreadsheetLosesNothingUnnoticed() {
+        run(0, "put 007", "{\"id\":9007199254740993,\"n\":0.5,\"pad\":\"" + "x".repeat(140_000) + "\",\"zip\":\"01\"}");
+        run(0, "put twice", "{\"n\":1,\"n\":9}");
+        CliHarness.Result csv = run(0, "diff --from 2025-05-01 --fields * --for-spreadsheet");
+        assertTrue(csv.out().matches("(?s).*\n'007,added,.*,'9007199254740993,,0.5,,x+,,'01,.*"));
+        assertSays("lack 1 value, such as that of 'twice'", csv);
+        assertSays("cannot hold 1 cell", csv);
+        assertSays("lack 2 values", run(0, "log --from 2025-05-01 -o csv"));
+    }
+
+    @Test
+    void anErasureNamesItsValueAndItsReason() throws IOException {
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
+            db.erase(BOOKS, bytes("03/ä"), 5, "asked for", "eve");
+        }
+        assertTrue(run(0, "log --kind erased")
+                .out()
+                .endsWith("eve, entry 9\n (the value of entry 5; reason: asked for)\n\n"));
+        assertTrue(run(0, "log --kind erased -o csv")
+                .out()
+                .matches("(?s).*,9,5,asked for,03/ä,erased,.*,erased,,,,text\n"));
+    }
 }

@@ -3,6 +3,7 @@ package io.blockdb.db;
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A page of activity. Its work is limited, so it may be short or empty although entries remain. Members send this record to each other.
@@ -26,8 +27,14 @@ public record ActivityPage(List<Row> rows, long examined, long remaining, long r
      * @param sequence that of the entry. For an erasure, the event has that of the erased value
      * @param table that of the record
      * @param change it has one event
+     * @param reason that of an erasure; otherwise null
      */
-    public record Row(String ledger, long sequence, TableName table, RecordChange change) {
+    public record Row(
+            String ledger,
+            long sequence,
+            TableName table,
+            RecordChange change,
+            @Nullable String reason) {
         private static final int BYTES_OF_OBJECTS = 384;
 
         /** Who did it, and when. */
@@ -41,6 +48,7 @@ public record ActivityPage(List<Row> rows, long examined, long remaining, long r
                             .mapToLong(value -> value.bytes() == null ? 0 : value.length())
                             .sum()
                     + change.key().length
+                    + (reason == null ? 0 : reason.length())
                     + BYTES_OF_OBJECTS;
         }
     }

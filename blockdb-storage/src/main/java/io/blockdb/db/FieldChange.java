@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.db.find.FlatJson;
 import java.util.List;
 import java.util.Map;
@@ -29,5 +30,15 @@ public record FieldChange(
                 .sorted()
                 .map(name -> new FieldChange(name, first.get(name), second.get(name)))
                 .toList();
+    }
+
+    /**
+     * The JSON of each field of a value of any length; null unless it is an object that has no field twice.
+     *
+     * @hidden
+     */
+    @Internal
+    public static @Nullable Map<String, String> fieldsOf(byte[] value) {
+        return FlatJson.ofAnyLength(value);
     }
 }

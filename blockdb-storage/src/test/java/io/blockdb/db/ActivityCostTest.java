@@ -11,6 +11,7 @@ import io.blockdb.service.LocalStore;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -69,16 +70,16 @@ class ActivityCostTest {
         return ReadPoint.NOW.time((START.getEpochSecond() + 86_400L * number) * 1_000_000 - 1);
     }
 
-    /** Returns the milliseconds for the first page of a day, directly after an open. */
+    /** Returns the milliseconds of processor time for the first page of a day, directly after an open. */
     private long measure(int entries) throws IOException {
         fill(entries);
         try (BlockDb db = BlockDb.open(directory, Options.defaults())) {
             Moment now = new LocalStore(() -> db).moment(ReadPoint.NOW);
-            long begin = System.nanoTime();
+            long begin = processorNanos();
             ActivityPage first = now.activity(
                             new ActivityRequest(day(70), day(71), ActivityQuery.of(null, ALL), null), id -> true)
                     .page();
-            long paged = System.nanoTime();
+            long paged = processorNanos();
             assertEquals(100, first.rows().size());
             assertEquals(100, first.examined());
             assertEquals(entries / DAYS - 100, first.remaining());
@@ -97,8 +98,12 @@ class ActivityCostTest {
             long millis = (paged - begin) / 1_000_000;
             System.out.printf(
                     "%,d entries: first page %d ms, rare author %d ms in %d pages%n",
-                    entries, millis, (System.nanoTime() - paged) / 1_000_000, found.size());
+                    entries, millis, (processorNanos() - paged) / 1_000_000, found.size());
             return millis;
         }
+    }
+
+    private static long processorNanos() {
+        return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     }
 }

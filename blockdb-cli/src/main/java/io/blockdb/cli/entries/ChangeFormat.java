@@ -5,6 +5,7 @@ import io.blockdb.base.TimeText;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.FieldChange;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.RecordChange.Event;
@@ -26,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Shows one change: as lines for people, or as the cells of a row.
  *
- * @param lengthMax the list leaves out longer values
+ * @param ofEntries whether each change is one entry of a list of activity
  */
-record ChangeFormat(CliSession session, boolean showsValues, int lengthMax) {
+record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) {
     static Optional<Value> known(RecordChange change, long sequence) {
         return change.values().stream()
                 .filter(value -> value.sequence() == sequence)
@@ -39,6 +40,12 @@ record ChangeFormat(CliSession session, boolean showsValues, int lengthMax) {
         return value != null && showsValues ? value.bytes() : null;
     }
 
+    /** Null for the entry of an erasure, which may be about an old value of a record that is still there. */
+    @Nullable
+    String stateAfter(RecordChange change) {
+        return ofEntries && change.kind() == Kind.ERASED ? null : state(change.after());
+    }
+
     String state(@Nullable Value value) {
         if (value == null) {
             return "absent";
@@ -46,7 +53,9 @@ record ChangeFormat(CliSession session, boolean showsValues, int lengthMax) {
         if (value.erasureSequence() >= 0) {
             return "erased";
         }
-        return value.bytes() != null || !showsValues ? "present" : value.length() > lengthMax ? "too long" : "withheld";
+        return value.bytes() != null || !showsValues
+                ? "present"
+                : ofEntries && value.length() > ActivityQuery.VALUE_BYTES_MAX ? "too long" : "withheld";
     }
 
     @Nullable

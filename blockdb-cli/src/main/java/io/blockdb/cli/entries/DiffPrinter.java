@@ -58,7 +58,7 @@ final class DiffPrinter {
         this.format = format;
         this.query = query;
         this.listed = new TotalsBuilder(query.sum());
-        this.shown = new ChangeFormat(session, query.output() == DiffQuery.Content.VALUES, Integer.MAX_VALUE);
+        this.shown = new ChangeFormat(session, query.output() == DiffQuery.Content.VALUES, false);
         this.csv = fields == null ? null : new FieldCsv(shown, List.of(), fields);
         this.rows = csv != null || format == OutputFormat.TABLE || query.output() == DiffQuery.Content.TOTALS
                 ? null

@@ -1,15 +1,19 @@
 package io.blockdb.cli.entries;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.blockdb.base.Author;
 import io.blockdb.base.TimeText;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.FieldChange;
 import io.blockdb.db.RecordChange;
 import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,9 +21,10 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +39,8 @@ final class FieldCsv {
     private static final int FIELDS_MAX = 8000;
 
     private static final int BYTES_OF_OBJECTS = 512;
-    private static final byte[] NO_FIELDS = {'{', '}'};
+    private static final int CELL_LENGTH_MAX = 32_767;
+    private static final Pattern LOSES_DIGITS = Pattern.compile("0\\d+|-?\\d{16,}");
     private static final JsonFactory JSON = new JsonFactory();
 
     private final ChangeFormat shown;
@@ -44,8 +50,12 @@ final class FieldCsv {
     private final List<Line> waiting = new ArrayList<>();
     private long room = Runtime.getRuntime().maxMemory() / 4;
     private @Nullable Rows rows;
+    private long longCells;
+    private long withoutFields;
+    private String example = "";
 
-    private record Line(List<Object> cells, byte @Nullable [] before, byte @Nullable [] after) {}
+    private record Line(
+            List<@Nullable Object> cells, RecordChange change, byte @Nullable [] before, byte @Nullable [] after) {}
 
     /**
      * @param leading the names of further columns, which come first
@@ -62,10 +72,10 @@ final class FieldCsv {
         return !waiting.isEmpty();
     }
 
-    void add(List<Object> first, RecordChange change, Map<String, String> names) throws IOException {
+    void add(List<@Nullable Object> first, RecordChange change, Map<String, String> names) throws IOException {
         RecordChange.Event last = change.events().get(change.events().size() - 1);
         Author author = Author.parse(last.author());
-        Line line = new Line(new ArrayList<>(first), shown.bytes(change.before()), shown.bytes(change.after()));
+        Line line = new Line(new ArrayList<>(first), change, shown.bytes(change.before()), shown.bytes(change.after()));
         Collections.addAll(
                 line.cells,
                 change.key(),
@@ -76,7 +86,7 @@ final class FieldCsv {
                 author.reference(),
                 change.eventCount(),
                 shown.state(change.before()),
-                shown.state(change.after()));
+                shown.stateAfter(change));
         if (!named.isEmpty() || !shown.showsValues()) {
             write(line);
             return;
@@ -84,8 +94,8 @@ final class FieldCsv {
         found.addAll(fieldsOf(line.before).keySet());
         found.addAll(fieldsOf(line.after).keySet());
         waiting.add(line);
-        room -= BYTES_OF_OBJECTS
-                + Stream.of(change.key(), line.before, line.after)
+        room -= (long) BYTES_OF_OBJECTS * change.events().size()
+                + Stream.of(change.key(), line.before, line.after, shown.bytes(change.previous()))
                         .mapToLong(bytes -> bytes == null ? 0 : bytes.length)
                         .sum();
         if (room < 0 || found.size() > FIELDS_MAX) {
@@ -101,13 +111,19 @@ final class FieldCsv {
             write(line);
         }
         waiting.clear();
+        ErrorOutput messages = shown.session().messages();
+        if (withoutFields > 0) {
+            messages.warning("the columns of fields lack " + CountFormat.format(withoutFields, "value")
+                    + ", such as that of '" + example + "': it is not shown, is no JSON object, or has a field twice");
+        }
+        if (longCells > 0) {
+            messages.warning("Excel cannot hold " + CountFormat.format(longCells, "cell")
+                    + " of more than 32,767 characters: choose other --fields");
+        }
         for (String field : named) {
             if (rows != null && !found.contains(field)) {
-                shown.session()
-                        .messages()
-                        .warning(
-                                "the columns of " + field
-                                        + " are empty: no value has this field, or it is an object. --fields '*' shows all fields");
+                messages.warning("the columns of " + field
+                        + " are empty: no value has this field, or it is an object. --fields '*' shows all fields");
             }
         }
         rows().close();
@@ -137,6 +153,8 @@ final class FieldCsv {
     private void write(Line line) throws IOException {
         Map<String, String> before = fieldsOf(line.before);
         Map<String, String> after = fieldsOf(line.after);
+        countIfEmpty(line.change, line.change.before(), before);
+        countIfEmpty(line.change, line.change.after(), after);
         named.stream()
                 .filter(field -> before.containsKey(field) || after.containsKey(field))
                 .forEach(found::add);
@@ -147,14 +165,31 @@ final class FieldCsv {
         }
         cells.add(before.isEmpty() ? line.before : null);
         cells.add(after.isEmpty() ? line.after : null);
+        boolean allText = Rows.allText(cells.toArray());
+        if (shown.session().forSpreadsheet()) {
+            cells.replaceAll(cell -> allText || !(cell instanceof byte[]) ? guarded(cell) : cell);
+        }
         rows().add(cells.toArray());
     }
 
     private static Map<String, String> fieldsOf(byte @Nullable [] value) {
-        List<FieldChange> fields = FieldChange.between(NO_FIELDS, value);
-        return fields == null
-                ? Map.of()
-                : fields.stream().collect(Collectors.toMap(FieldChange::field, field -> String.valueOf(field.after())));
+        return Objects.requireNonNullElse(value == null ? null : FieldChange.fieldsOf(value), Map.of());
+    }
+
+    private void countIfEmpty(RecordChange change, RecordChange.@Nullable Value value, Map<String, String> fields) {
+        if (value != null && fields.isEmpty() && shown.showsValues() && withoutFields++ == 0) {
+            example = Text.shown(change.key());
+        }
+    }
+
+    /** Keeps a spreadsheet from dropping digits. */
+    private @Nullable Object guarded(@Nullable Object cell) {
+        String text = cell instanceof byte[] bytes ? new String(bytes, UTF_8) : String.valueOf(cell);
+        longCells += text.length() > CELL_LENGTH_MAX ? 1 : 0;
+        if (!LOSES_DIGITS.matcher(text).matches()) {
+            return cell;
+        }
+        return cell instanceof byte[] ? ("'" + text).getBytes(UTF_8) : "'" + text;
     }
 
     private static String unquoted(String json) throws IOException {

@@ -2,6 +2,7 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.ActivityPage;
@@ -9,6 +10,7 @@ import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.RecordChange;
 import io.blockdb.text.Text;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,8 @@ final class LogPrinter {
             Column.text("table", ""),
             Column.text("ledger_id", ""),
             Column.number("sequence_number", ""),
+            Column.number("before_sequence", ""),
+            Column.text("reason", ""),
             Column.time("timestamp", ""),
             Column.text("author", ""),
             Column.text("author_name", ""),
@@ -40,22 +44,30 @@ final class LogPrinter {
 
     /** @param fields those with columns in CSV; empty for all */
     LogPrinter(CliSession session, OutputFormat format, ActivityQuery query, List<String> fields) {
-        this.shown = new ChangeFormat(session, !query.keysOnly(), ActivityQuery.VALUE_BYTES_MAX);
+        this.shown = new ChangeFormat(session, !query.keysOnly(), true);
         this.csv = format == OutputFormat.CSV
-                ? new FieldCsv(shown, List.of("table", "ledger_id", "sequence_number"), fields)
+                ? new FieldCsv(
+                        shown, List.of("table", "ledger_id", "sequence_number", "before_sequence", "reason"), fields)
                 : null;
         this.json = csv != null || format == OutputFormat.TABLE ? null : Rows.of(format, session, COLUMNS);
     }
 
     void add(ActivityPage.Row row, Map<String, String> names) throws IOException {
         RecordChange change = row.change();
+        Long before = change.before() == null ? null : change.before().sequence();
+        String heading = row.table() + " " + Text.shown(change.key());
         if (csv != null) {
-            csv.add(List.of(row.table(), row.ledger(), row.sequence()), change, names);
+            csv.add(
+                    Arrays.<@Nullable Object>asList(row.table(), row.ledger(), row.sequence(), before, row.reason()),
+                    change,
+                    names);
         } else if (json != null) {
             json.add(
                     row.table().toString(),
                     row.ledger(),
                     row.sequence(),
+                    before,
+                    row.reason(),
                     row.event().timestamp(),
                     row.event().author(),
                     names.get(row.event().author()),
@@ -64,10 +76,21 @@ final class LogPrinter {
                     shown.bytes(change.before()),
                     shown.bytes(change.after()),
                     shown.state(change.before()),
-                    shown.state(change.after()),
+                    shown.stateAfter(change),
                     shown.fields(change, OutputFormat.JSON));
+        } else if (row.reason() != null) {
+            RecordChange.Event erasure = new RecordChange.Event(
+                    change.kind(),
+                    row.sequence(),
+                    row.event().timestamp(),
+                    row.event().author());
+            Output out = shown.session().out();
+            out.line(shown.session().style().strong(heading));
+            out.line("@@ " + Text.printable(ChangeFormat.sentence(erasure, names)));
+            out.line(" (the value of entry " + before + "; reason: " + Text.printable(row.reason()) + ")");
+            out.line("");
         } else {
-            shown.print(row.table() + " " + Text.shown(change.key()), change, names, sequence -> null);
+            shown.print(heading, change, names, sequence -> null);
         }
     }
 

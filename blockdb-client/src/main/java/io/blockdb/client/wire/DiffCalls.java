@@ -98,7 +98,8 @@ public final class DiffCalls {
                         row.text("ledger_id"),
                         row.count("sequence_number"),
                         TableName.of(row.text("table")),
-                        change(row)));
+                        change(row),
+                        row.has("reason") ? row.text("reason") : null));
         DiffTotals gaps = DiffTotals.NONE.withGaps(
                 answer.number("compared", 0), answer.objectsIfAny("gaps", PagedQuery.Page::gap));
         return new ActivityResult(

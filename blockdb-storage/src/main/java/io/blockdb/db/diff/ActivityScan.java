@@ -123,11 +123,13 @@ public final class ActivityScan {
         TableName table = leaf.table();
         byte[] key = leaf.key();
         long subject = sequence;
+        String reason = null;
         Kind kind = leaf.kind() == EntryLeaf.KIND_DELETE ? Kind.DELETED : Kind.ADDED;
         if (table.equals(SystemTables.ERASURES) && isWanted(Kind.ERASED)) {
             work += WORK_OF_LOOKUP;
             Map<String, String> erased = SystemTables.parse(Objects.requireNonNull(view.get(table, key)));
             kind = Kind.ERASED;
+            reason = erased.get("reason");
             subject = SystemTables.erasedSequence(key, 0, key.length);
             table = TableName.of(erased.getOrDefault("table", ""));
             key = Base64.getDecoder().decode(erased.getOrDefault("key", ""));
@@ -144,7 +146,7 @@ public final class ActivityScan {
             RecordChange.Event event = new RecordChange.Event(kind, subject, block.timestamp(), leaf.author());
             RecordChange change = new RecordChange(
                     key, kind, value(before), value(after), null, List.of(event), 1, base == null ? -1 : base.sequence);
-            ActivityPage.Row row = new ActivityPage.Row(block.ledgerId().toString(), sequence, table, change);
+            ActivityPage.Row row = new ActivityPage.Row(block.ledgerId().toString(), sequence, table, change, reason);
             rows.add(row);
             bytes += row.size();
         }

@@ -28,9 +28,11 @@ public final class FlatJson {
 
     /** The JSON of each field by its name. Null if the value is no object, is too large, or has a field twice. */
     public static @Nullable Map<String, String> of(byte @Nullable [] value) {
-        if (value == null || value.length > BYTES_MAX) {
-            return null;
-        }
+        return value == null || value.length > BYTES_MAX ? null : ofAnyLength(value);
+    }
+
+    /** As {@link #of}, but only the names can be too long. */
+    public static @Nullable Map<String, String> ofAnyLength(byte[] value) {
         FlatJson flat = new FlatJson();
         try (JsonParser in = FieldReader.parser(value)) {
             return in.nextToken() == JsonToken.START_OBJECT && flat.read(in, "") && in.nextToken() == null

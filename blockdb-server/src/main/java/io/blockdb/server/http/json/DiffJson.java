@@ -82,6 +82,7 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
             json.writeStringField("table", row.table().toString());
             origin(row.sequence(), row.event().timestamp(), row.event().author());
             changeFields(row.change(), row.ledger());
+            json.writeStringField("reason", row.reason());
             json.writeEndObject();
         }
         json.writeEndArray();

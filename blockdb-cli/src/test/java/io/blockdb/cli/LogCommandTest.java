@@ -122,6 +122,7 @@ class LogCommandTest {
                 named.out().matches("table,.*\ndefault,.*,present,,,,,,plain,text\nbooks,.*,1.50,-2,,,,,text\n"),
                 named.out());
         assertSays("the columns of m are empty", named);
+        assertSays("for 1 record with several steps", run(0, "diff -t books -o csv --fields n"));
         assertSays("--output csv", run(2, "diff --fields n"));
     }
 

@@ -92,6 +92,8 @@ class RemoteDiffTest {
             String audited =
                     run(Role.AUDITOR, url, "diff -t books --author WRITER").done();
             assertTrue(audited.contains(" by WRITER (") && audited.contains("+(withheld)"), audited);
+            assertTrue(run(Role.AUDITOR, url, "log --author WRITER").out().contains("+(withheld)"));
+            assertTrue(run(Role.AUDITOR, url, "log --where n=2").err().contains("requires the role reader"));
             String read = run(Role.READER, url, "diff -t books").done();
             assertTrue(!read.contains("WRITER") && read.contains("+{\"n\":2}"), read);
             for (String mode : List.of("", " --count", " --verified")) {

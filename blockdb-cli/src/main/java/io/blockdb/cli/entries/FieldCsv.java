@@ -51,6 +51,7 @@ final class FieldCsv {
     private long room = Runtime.getRuntime().maxMemory() / 4;
     private @Nullable Rows rows;
     private long longCells;
+    private long withSteps;
     private long withoutFields;
     private String example = "";
 
@@ -74,6 +75,7 @@ final class FieldCsv {
 
     void add(List<@Nullable Object> first, RecordChange change, Map<String, String> names) throws IOException {
         RecordChange.Event last = change.events().get(change.events().size() - 1);
+        withSteps += change.eventCount() > 1 ? 1 : 0;
         Author author = Author.parse(last.author());
         Line line = new Line(new ArrayList<>(first), change, shown.bytes(change.before()), shown.bytes(change.after()));
         Collections.addAll(
@@ -115,6 +117,11 @@ final class FieldCsv {
         if (withoutFields > 0) {
             messages.warning("the columns of fields lack " + CountFormat.format(withoutFields, "value")
                     + ", such as that of '" + example + "': it is not shown, is no JSON object, or has a field twice");
+        }
+        if (withSteps > 0) {
+            messages.note(
+                    "for " + CountFormat.format(withSteps, "record")
+                            + " with several steps, the CSV has only the net effect and the last author: 'log' writes each step");
         }
         if (longCells > 0) {
             messages.warning("Excel cannot hold " + CountFormat.format(longCells, "cell")

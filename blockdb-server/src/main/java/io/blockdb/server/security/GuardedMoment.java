@@ -190,6 +190,11 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
             if (tables != null && tables.isEmpty()) {
                 throw new ForbiddenException("the list of activity requires the role reader, auditor or admin");
             }
+            if (readable != null
+                    && readable.isEmpty()
+                    && !request.query().where().isBlank()) {
+                throw new ForbiddenException("a condition reads values, which requires the role reader or admin");
+            }
         } else if (!caller.mayAudit() || !request.query().where().isBlank()) {
             tables.forEach(caller::requireRead);
         }

@@ -51,7 +51,7 @@ class FollowOperationTest extends FollowFixture {
             query("ALTER TABLE g ADD m int GENERATED ALWAYS AS (n) VIRTUAL, REPLICA IDENTITY FULL");
         }
         mend(version() < 18 ? "generated key" : "virtual column", follow("--once -t g"));
-        says(2, "is a view", follow("--once -t v"));
+        says(2, "is a view", follow("--once -t f -t v"));
         says(2, "is a foreign table", follow("--once -t f"));
         says(2, "partition of the other", follow("--once -t p -t leaf"));
         says(2, "did you mean public.keyless", follow("--once -t keyles"));
@@ -149,6 +149,7 @@ class FollowOperationTest extends FollowFixture {
                   extra: table 'public.t', key '25'
                 """, follow("--check"));
         says(1, "\"changed\":1,\"missing\":1,\"extra\":1", follow("--check -o json"));
+        says(1, "its publication was altered", follow("--once"));
         says(0, "repaired 3 rows", follow("--once --repair"));
         says(0, "Recorded repair at", follow("--check"));
     }

@@ -1,13 +1,17 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.blockdb.client.Key;
 import java.io.StringReader;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
 /** What {@code follow} makes of rows, values, transactions and changes of the schema. */
@@ -107,7 +111,7 @@ class FollowRowsTest extends FollowFixture {
                 .collect(Collectors.joining());
         sql.unwrap(PGConnection.class).getCopyAPI().copyIn("COPY t FROM STDIN", new StringReader(rows));
         says(0, "", cli.run("table", "alter", "public.t", "--require", "id < 10100"));
-        says(1, "requires id < 10100", follow("--once"));
+        says(2, "refuses table 'public.t', key '10100'", follow("--once"));
         has("\"part\":1,\"complete\":false", recorded("commit"));
         says(0, "The ledger is behind", follow("--check"));
         says(0, "", cli.run("table", "alter", "public.t", "--require", ""));
@@ -201,6 +205,23 @@ class FollowRowsTest extends FollowFixture {
         says(2, "would come back", follow("--once --repair"));
         query("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id); DELETE FROM t WHERE id = 7");
         query("INSERT INTO t VALUES (7, 'another')");
+        sync("t");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"numeric(9, 1); UPDATE t SET v = v", "int USING -id", "int USING id + 1"})
+    @Tag("full")
+    void rewrittenKeysDoNotBringAnErasedValueBack(String type) throws Exception {
+        sync("t");
+        erase("public.t", "2");
+        query("ALTER TABLE t ALTER id TYPE bigint; UPDATE t SET v = v");
+        says(0, "repaired 0 rows", follow("--once"));
+        query("ALTER TABLE t ALTER id TYPE " + type);
+        says(2, "key '2' would come back", follow(type.startsWith("int") ? "--once" : "--once --repair"));
+        assertFalse(records(client, "public.t").toString().contains("\"b\""));
+        query("DELETE FROM t WHERE v = 'b'");
+        client.delete(Key.of("public.t", "2"));
+        says(0, "repaired", follow("--once --repair"));
         sync("t");
     }
 

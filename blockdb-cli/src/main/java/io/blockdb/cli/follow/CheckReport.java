@@ -75,7 +75,7 @@ final class CheckReport {
         if (listed.entrySet().stream()
                 .anyMatch(row -> row.getValue() == Outcome.CHANGED
                         && state.table(row.getKey().table()).events())) {
-            remarks.add("No repair changes an event. Undo its update, or delete it from the outbox");
+            remarks.add("No repair changes an event. Insert it again under a new key, and then delete the old row");
         }
         if (count(Outcome.HASHED) > 0) {
             remarks.add(

@@ -60,6 +60,11 @@ final class FollowException extends RuntimeException {
         for (String statement : statements) {
             messages.line("  " + Text.printable(statement));
         }
+        for (Throwable other : getSuppressed()) {
+            if (other instanceof FollowException refusal) {
+                refusal.report(messages);
+            }
+        }
         return exitCode;
     }
 }

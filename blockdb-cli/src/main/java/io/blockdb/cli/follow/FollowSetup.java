@@ -42,7 +42,7 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
         List<String> gaps = findGaps(old, tables, repair);
         new LedgerTables(server, source.name()).prepare(events, old.tables().keySet());
         publication.publish(tables);
-        if (tables.stream().anyMatch(table -> table.membership() == 0)) {
+        if (tables.stream().anyMatch(table -> table.membership().isEmpty())) {
             tables = catalog.read(events.keySet());
         }
 
@@ -85,7 +85,10 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
                 gaps.add(gap);
             }
             if (known != null && !known.key().equals(table.key())) {
-                requireNothingErased(table.name(), known.events());
+                RowKey erased = TableRepair.findErased(writer, table.name());
+                if (erased != null) {
+                    throw TableRepair.wouldComeBack(erased, known.events());
+                }
             }
         }
         return gaps;
@@ -93,25 +96,12 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
 
     /** Why the log does not continue the records of a table, or null. */
     static @Nullable String gap(FollowState.Table known, SourceTable table) {
-        if (known.membership() != table.membership()) {
-            return table.name() + " was replaced or taken out of the publication, so the log may lack changes";
+        if (!known.membership().equals(table.membership())) {
+            return table.name() + " was replaced or its publication was altered, so the log may lack changes";
         }
         return known.key().equals(table.key()) || known.status() == FollowState.Status.REPAIR
                 ? null
-                : "the key of " + table.name() + " was redefined: expected " + known.key() + ", found " + table.key();
-    }
-
-    private void requireNothingErased(TableName table, boolean events) throws IOException {
-        RowStore.Cursor records = writer.scan(table);
-        for (RowStore.Row row = records.next(); row != null; row = records.next()) {
-            if (row.stored().erased()) {
-                throw FollowException.refusal(
-                        "the erased value of " + row.key() + " would come back under the table's new key",
-                        events
-                                ? "Give the outbox its old key, or use a new outbox"
-                                : "Delete or clean the row in PostgreSQL, delete the record in BlockDB, and repeat this command");
-            }
-        }
+                : "the key of " + table.name() + " was redefined with other columns or types";
     }
 
     private FollowState plan(FollowState state, SourceTable table, boolean events, boolean repair) {
@@ -122,7 +112,7 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
         }
         FollowState.Table known = state.tables().get(name);
         if (known == null || known.status() == FollowState.Status.REMOVED) {
-            progress.note(name + " has the key " + table.key() + ". Keys can never be erased");
+            progress.note(name + " has the key " + table.key().columns() + ". Keys can never be erased");
             return state.with(name, new FollowState.Table(events, table, FollowState.Status.NEW));
         }
         if (repair) {

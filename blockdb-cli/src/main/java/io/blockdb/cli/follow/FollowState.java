@@ -29,7 +29,7 @@ record FollowState(
     enum Status {
         FOLLOWED(""),
         UNCERTAIN("the log did not determine every row"),
-        CHANGED("its definition, files, partitions or publication changed"),
+        CHANGED("its definition, files or partitions changed"),
         NEW("first copy"),
         REPAIR("--repair"),
         REMOVED("");
@@ -43,7 +43,7 @@ record FollowState(
     }
 
     /** A table as it was at its last comparison. See {@link SourceTable}. */
-    record Table(boolean events, List<String> key, long membership, String fingerprint, Status status) {
+    record Table(boolean events, KeyDefinition key, String membership, String fingerprint, Status status) {
 
         Table(boolean events, SourceTable found, Status status) {
             this(events, found.key(), found.membership(), found.fingerprint(), status);
@@ -106,8 +106,9 @@ record FollowState(
                 json.writeStartObject();
                 json.writeStringField("name", name.toString());
                 json.writeBooleanField("events", table.events());
-                JsonText.writeStrings(json, "key", table.key());
-                json.writeNumberField("membership", table.membership());
+                JsonText.writeStrings(json, "key", table.key().columns());
+                json.writeStringField("key_types", table.key().types());
+                json.writeStringField("membership", table.membership());
                 json.writeStringField("fingerprint", table.fingerprint());
                 json.writeStringField("status", table.status().name().toLowerCase(Locale.ROOT));
                 json.writeEndObject();
@@ -124,8 +125,8 @@ record FollowState(
                     TableName.of(table.text("name")),
                     new Table(
                             table.isTrue("events"),
-                            table.items("key", String.class),
-                            table.number("membership"),
+                            new KeyDefinition(table.items("key", String.class), table.text("key_types")),
+                            table.text("membership"),
                             table.text("fingerprint"),
                             Status.valueOf(table.text("status").toUpperCase(Locale.ROOT))));
         }

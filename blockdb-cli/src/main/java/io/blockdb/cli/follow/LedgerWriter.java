@@ -7,12 +7,17 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.IdempotentWriter;
 import io.blockdb.client.wire.Write;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.RefusedException;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -41,6 +46,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
     private final FollowerName name;
     private final FollowProgress progress;
     private final RowKey positionKey;
+    private final boolean sharded;
     private final ExecutorService readers = Executors.newFixedThreadPool(READERS);
 
     /** What the ledger probably has, without values. A wrong guess fails a condition. */
@@ -82,6 +88,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         this.progress = progress;
         positionKey = new RowKey(name.position(), Position.KEY);
         Moment moment = LedgerTables.fixedMoment(server);
+        sharded = moment.cut().hasShards();
         sequence = StoredRow.read(moment, positionKey).sequence();
         position = Position.read(moment, name.position());
     }
@@ -133,7 +140,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         if (queuedKeys.contains(key)) {
             flush();
         }
-        StoredRow stored = StoredRow.read(server.now(), key);
+        StoredRow stored = read(key);
         cache.put(key, CompletableFuture.completedFuture(stored.withoutValue()));
         return stored;
     }
@@ -257,10 +264,33 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         if (position == null || !next.state().equals(position.state())) {
             all.add(put(name.position(), Position.STATE_KEY, next.state().toJson(), null));
         }
-        WriteResult result = server.execute(IdempotentWriter.call(all, author, true));
+        WriteResult result;
+        try {
+            result = server.execute(IdempotentWriter.call(all, author, true));
+        } catch (RefusedException e) {
+            throw explained(e, all);
+        }
         sequence = result.commit().sequence();
         position = next;
         return result;
+    }
+
+    /** The log keeps a refused row, so correcting it in PostgreSQL does not help. */
+    private static RuntimeException explained(RefusedException refusal, List<Write> writes) {
+        boolean rule = refusal.reason() == RefusedException.Reason.RULE_VIOLATED;
+        if (!rule && refusal.reason() != RefusedException.Reason.DUPLICATE_VALUE) {
+            return refusal;
+        }
+        String row = refusal.operations().stream()
+                .findFirst()
+                .map(writes::get)
+                .map(write -> new RowKey(write.table(), write.key()).toString())
+                .orElse("a row");
+        return FollowException.refusal(
+                "BlockDB refuses " + row + ": " + refusal.getMessage(),
+                "The history needs each committed row, so "
+                        + (rule ? "remove the rule with table alter --require ''" : "delete the unique index")
+                        + ", and start the follower again");
     }
 
     private static Write put(TableName table, String key, byte[] value, @Nullable Long expected) {
@@ -271,11 +301,22 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         return Task.await(cache.computeIfAbsent(key, this::fetch));
     }
 
+    /** For a get, the server parses the entry's whole block to find its author. A scan does not, but asks every shard. */
+    private StoredRow read(RowKey key) throws IOException {
+        if (sharded) {
+            return StoredRow.read(server.now(), key);
+        }
+        KeyRange range = KeyRange.between(key.bytes(), Arrays.copyOf(key.bytes(), key.bytes().length + 1));
+        try (ScanCursor found = server.now().scan(StoreScan.of(key.table(), range, EntryDetail.VALUE))) {
+            return found.next() ? StoredRow.of(found.entry().revision()) : StoredRow.ABSENT;
+        }
+    }
+
     private CompletableFuture<StoredRow> fetch(RowKey key) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return StoredRow.read(server.now(), key).withoutValue();
+                        return read(key).withoutValue();
                     } catch (IOException e) {
                         throw new CompletionException(e);
                     }

@@ -13,7 +13,7 @@ final class Notes {
         HASHED("the row has over 4 MB, so hashes replace its largest columns"),
         INCOMPLETE("the log lacks a long value, which a comparison will add"),
         UPDATED_EVENT("an event was updated, and the ledger keeps its first value"),
-        REUSED_EVENT_KEY("an event has the key of an earlier one, and is not stored");
+        REUSED_EVENT_KEY("the ledger has another event under this key. To record this one, insert it under a new key");
 
         final String meaning;
 

@@ -54,8 +54,9 @@ record Publication(Source source) {
                         "Run",
                         alter + " SET TABLE " + list(tables) + ";");
             default -> {
-                String missing = list(
-                        tables.stream().filter(table -> table.membership() == 0).toList());
+                String missing = list(tables.stream()
+                        .filter(table -> table.membership().isEmpty())
+                        .toList());
                 if (!missing.isEmpty()) {
                     execute(alter + " ADD TABLE " + missing + ";");
                 }
@@ -79,9 +80,11 @@ record Publication(Source source) {
     }
 
     /** Removes a table, whatever its name is now. */
-    void remove(long membership) throws SQLException {
-        String table =
-                source.sql().value("SELECT prrelid::regclass FROM pg_publication_rel WHERE oid = ?::oid", membership);
+    void remove(String membership) throws SQLException {
+        String table = source.sql()
+                .value(
+                        "SELECT prrelid::regclass FROM pg_publication_rel WHERE oid::text = split_part(?, '/', 1)",
+                        membership);
         if (!table.isEmpty()) {
             execute("ALTER PUBLICATION " + name() + " DROP TABLE ONLY " + table + ";");
         }

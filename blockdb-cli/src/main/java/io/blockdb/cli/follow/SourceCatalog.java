@@ -45,8 +45,8 @@ record SourceCatalog(Source source) {
                 'user', quote_ident(current_user), 'schema', relnamespace::regnamespace,
                 'readable', has_table_privilege(oid, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE'),
                 'hidden', row_security_active(oid),
-                'membership', coalesce((SELECT r.oid::int8 FROM pg_publication_rel r JOIN publication p ON p.oid = prpubid
-                                        WHERE prrelid = root.oid), 0),
+                'membership', coalesce((SELECT r.oid || '/' || version FROM pg_publication_rel r JOIN publication p ON p.oid = prpubid
+                                        WHERE prrelid = root.oid), ''),
                 'columns', ARRAY(SELECT json_build_object('name', attname, 'type', atttypid::int8, 'generated', attgenerated)
                                  FROM pg_attribute WHERE attrelid = root.oid AND attnum > 0 AND NOT attisdropped ORDER BY attnum),
                 'members', ARRAY(
@@ -62,8 +62,7 @@ record SourceCatalog(Source source) {
                     ARRAY(SELECT (attname, atttypid, a.xmin) FROM types JOIN pg_type USING (oid)
                           JOIN pg_attribute a ON attrelid = typrelid AND attnum > 0 ORDER BY attrelid, attnum),
                     ARRAY(SELECT (enumlabel, e.xmin) FROM pg_enum e JOIN types ON enumtypid = types.oid ORDER BY e.oid),
-                    ARRAY(SELECT oid FROM pg_constraint WHERE conrelid = root.oid AND contype = 'p'),
-                    (SELECT version FROM publication)), 'UTF8')), 'hex'), 32))
+                    ARRAY(SELECT oid FROM pg_constraint WHERE conrelid = root.oid AND contype = 'p')), 'UTF8')), 'hex'), 32))
             FROM root""";
 
     /** The name of a table as a user gives it, perhaps with quotes or without its schema. */
@@ -77,8 +76,20 @@ record SourceCatalog(Source source) {
     List<SourceTable> read(Collection<TableName> names) throws SQLException, IOException {
         List<SourceTable> tables = new ArrayList<>();
         Map<Long, TableName> owners = new HashMap<>();
+        List<FollowException> refusals = new ArrayList<>();
         for (TableName name : names) {
-            SourceTable table = read(name);
+            try {
+                tables.add(read(name));
+            } catch (FollowException e) {
+                refusals.add(e);
+            }
+        }
+        if (!refusals.isEmpty()) {
+            refusals.stream().skip(1).forEach(refusals.get(0)::addSuppressed);
+            throw refusals.get(0);
+        }
+        for (SourceTable table : tables) {
+            TableName name = table.name();
             for (long member : table.members()) {
                 TableName other = owners.put(member, name);
                 if (other != null) {
@@ -87,7 +98,6 @@ record SourceCatalog(Source source) {
                             "Follow only one of them");
                 }
             }
-            tables.add(table);
         }
         return tables;
     }
@@ -121,7 +131,7 @@ record SourceCatalog(Source source) {
                 omitted.add(column.text("name"));
             }
         }
-        long membership = table.number("membership");
+        String membership = table.text("membership");
         Set<Long> oids = new HashSet<>();
         for (ResponseFields member : members) {
             requireLogged(member);
@@ -129,7 +139,7 @@ record SourceCatalog(Source source) {
                     member,
                     partitioned,
                     omitted,
-                    membership == 0
+                    membership.isEmpty()
                             ? "Run"
                             : "PostgreSQL may refuse its updates and deletes until you run follow with --remove --table "
                                     + name + ", or");
@@ -144,7 +154,7 @@ record SourceCatalog(Source source) {
                 oids,
                 columns,
                 omitted,
-                root.items("key", String.class),
+                KeyDefinition.of(root.items("key", String.class), columns),
                 root.isTrue("deferrable"),
                 membership,
                 table.text("fingerprint"));

@@ -10,7 +10,8 @@ import java.util.Set;
  * @param name {@code SCHEMA.TABLE} without quotes, which is also its name in BlockDB
  * @param members the ids of the table and all of its partitions
  * @param omitted the generated columns that the log does not have
- * @param membership the id of its place in the publication, or 0. With a new one, the log may lack changes
+ * @param membership the id of its place in the publication, a slash and the publication's version; or empty. After any
+ *     change of it, the log may lack changes
  * @param fingerprint differs after anything that can change rows without a message in the log
  */
 record SourceTable(
@@ -21,7 +22,7 @@ record SourceTable(
         Set<Long> members,
         List<RowFormat.Column> columns,
         List<String> omitted,
-        List<String> key,
+        KeyDefinition key,
         boolean deferrable,
-        long membership,
+        String membership,
         String fingerprint) {}

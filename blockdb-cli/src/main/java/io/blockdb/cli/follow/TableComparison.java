@@ -36,7 +36,7 @@ record TableComparison(Source source, SourceSnapshot snapshot, RowStore store, F
     }
 
     void run(SourceTable table, boolean events, Listener listener) throws IOException, SQLException {
-        RowFormat format = new RowFormat(table.columns(), table.key(), new TypeConverters(source));
+        RowFormat format = new RowFormat(table.columns(), table.key().columns(), new TypeConverters(source));
         long estimate = Long.parseLong(source.sql()
                 .value(
                         "SELECT coalesce(sum(reltuples), 0)::int8 FROM pg_class WHERE oid = ANY (?::oid[]) AND relkind = 'r' AND reltuples > 0",

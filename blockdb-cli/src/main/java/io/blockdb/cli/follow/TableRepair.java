@@ -6,8 +6,12 @@ import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the differences between a snapshot and the ledger. The first copy is the repair of an empty table. */
 final class TableRepair {
@@ -39,6 +43,7 @@ final class TableRepair {
         boolean first = status == FollowState.Status.NEW;
         progress.note(first ? "copying " + name : "comparing " + name + ": " + status.cause);
         FollowState during = before.with(name, new FollowState.Table(events, table, status));
+        requireErasedRowsInPlace(table, events, status);
         differences = 0;
         comparison.run(table, events, (outcome, key, value, stored) -> {
             if (outcome.differs() || outcome == TableComparison.Outcome.ERASED) {
@@ -51,7 +56,7 @@ final class TableRepair {
                     write(during, name, status, false);
                 }
                 if (!outcome.differs() || (events && stored.exists())) {
-                    notes.add(outcome.differs() ? Notes.Kind.UPDATED_EVENT : Notes.Kind.WITHHELD, key);
+                    notes.add(outcome.differs() ? Notes.Kind.REUSED_EVENT_KEY : Notes.Kind.WITHHELD, key);
                 } else {
                     add(row, stored, value != null && value.hashed());
                 }
@@ -65,6 +70,47 @@ final class TableRepair {
                 status,
                 true);
         progress.note((first ? "copied " : "repaired ") + result);
+    }
+
+    /** Keys can change without a message in the log. An erased row would then look like a new one. */
+    private void requireErasedRowsInPlace(SourceTable table, boolean events, FollowState.Status status)
+            throws IOException, SQLException {
+        boolean rewritten = status == FollowState.Status.CHANGED && !table.partitioned();
+        RowKey erased = status == FollowState.Status.UNCERTAIN || (events && !rewritten)
+                ? null
+                : findErased(writer, table.name());
+        if (erased == null) {
+            return;
+        }
+        AtomicReference<RowKey> suspect = new AtomicReference<>();
+        Set<TableComparison.Outcome> outcomes = EnumSet.noneOf(TableComparison.Outcome.class);
+        comparison.run(table, events, (outcome, key, value, stored) -> {
+            outcomes.add(outcome);
+            if (value == null && (stored.erased() || rewritten)) {
+                suspect.set(stored.erased() ? key : erased);
+            }
+        });
+        RowKey moved = suspect.get();
+        if (moved != null && outcomes.contains(TableComparison.Outcome.MISSING)) {
+            throw wouldComeBack(moved, events);
+        }
+    }
+
+    static @Nullable RowKey findErased(RowStore store, TableName table) throws IOException {
+        RowStore.Cursor records = store.scan(table);
+        RowStore.Row row = records.next();
+        while (row != null && !row.stored().erased()) {
+            row = records.next();
+        }
+        return row == null ? null : row.key();
+    }
+
+    static FollowException wouldComeBack(RowKey erased, boolean event) {
+        return FollowException.refusal(
+                "the erased value of " + erased + " would come back if its row has a new key",
+                event
+                        ? "Give the outbox its old keys, or use a new outbox"
+                        : "Delete or clean the row in PostgreSQL, delete the record in BlockDB, and repeat this command");
     }
 
     private void add(RowWrite row, StoredRow stored, boolean hashed) {

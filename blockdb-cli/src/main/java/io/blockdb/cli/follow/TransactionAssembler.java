@@ -142,14 +142,13 @@ final class TransactionAssembler {
             targets.remove(relation.oid());
             return;
         }
-        List<String> key = position.state().table(table.name()).key();
-        boolean sameKey = relation.identity().containsAll(key)
-                && (relation.fullIdentity() || relation.identity().size() == key.size());
+        KeyDefinition key = position.state().table(table.name()).key();
+
         targets.put(
                 relation.oid(),
                 new Target(
                         table,
-                        sameKey ? new RowFormat(relation.columns(), key, types) : null,
+                        key.fits(relation) ? new RowFormat(relation.columns(), key.columns(), types) : null,
                         table.deferrable() && relation.fullIdentity()));
     }
 }

@@ -300,11 +300,12 @@ class FollowIT {
     @Test
     @Tag("soak")
     void tenMillionRowsAndATransactionOfAMillionFitTheHeap() throws Exception {
-        query(
-                "CREATE TABLE t AS SELECT generate_series(1, 10000000) AS id, 0 AS n; ALTER TABLE t ADD PRIMARY KEY (id)");
+        int rows = Integer.getInteger("blockdb.follow.rows", 10_000_000);
+        query("CREATE TABLE t AS SELECT generate_series(1, " + rows
+                + ") AS id, 0 AS n; ALTER TABLE t ADD PRIMARY KEY (id)");
         finish("-t t --once");
-        FollowFixture.has("Recorded 10,000,000 changes", said());
-        query("UPDATE t SET n = 1 WHERE id <= 1000000");
+        FollowFixture.has("Recorded " + CountFormat.format(rows), said());
+        query("INSERT INTO t SELECT generate_series(-900000, -1); UPDATE t SET n = 1 WHERE id BETWEEN 1 AND 100000");
         query("INSERT INTO t VALUES (0); SELECT pg_logical_emit_message(true, 'blockdb', repeat('x', 50000000))");
         finish("--once");
         FollowFixture.has("Recorded 1,000,001 changes", said());
@@ -369,7 +370,7 @@ class FollowIT {
     }
 
     private void catchUp(String what, String script) throws Exception {
-        int seconds = 25;
+        int seconds = 20;
         long before = Long.parseLong(query("SELECT count(*) FROM pgbench_history"));
         postgres.pgbench(
                 "-n",

@@ -126,8 +126,11 @@ class FollowOperationTest extends FollowFixture {
         }
         mend("cannot change the publication", asBob.apply("--once"));
         says(0, "Recorded 3", asBob.apply("--once"));
-        query("DELETE FROM t WHERE id = 1; UPDATE t SET v = 'x'");
+        query("DELETE FROM t WHERE id = 1; UPDATE t SET v = " + LONG);
         says(0, "Recorded 3", asBob.apply("--once"));
+        says(0, "", cli.set("BLOCKDB_TOKEN", tokens.get(1)).run("put", "2", "{\"v\":\"foreign\"}", "-t", "public.t"));
+        query("UPDATE t SET id = id");
+        says(0, "repaired 1 row", asBob.apply("--once"));
         says(0, "✓", asBob.apply("--check"));
         mend("DROP PUBLICATION", asBob.apply("--remove"));
         assertEquals("", query(LEFT_BEHIND));
@@ -279,8 +282,14 @@ class FollowOperationTest extends FollowFixture {
         postgres.await("(SELECT confirmed_flush_lsn >= '" + end + "' FROM pg_replication_slots)");
         sync("u");
         has("stopped following [public.u]", recorded("gap"));
-        cli.unset("BLOCKDB_URL");
+        query("INSERT INTO u VALUES (8, 'last'); DROP TABLE u");
+        says(0, "Stopped following", follow("--remove -t u"));
+        has("last", records(client, "public.u"));
+        query("INSERT INTO t VALUES (8, 'last')");
+        says(2, "lose the changes that wait", follow("--remove --url http://127.0.0.1:" + Ports.reserve()));
         says(0, "Removed the slot and the publication", follow("--remove"));
+        has("last", records(client, "public.t"));
+        has("stopped following [public.t]", recorded("gap"));
         assertEquals("", query(LEFT_BEHIND));
     }
 

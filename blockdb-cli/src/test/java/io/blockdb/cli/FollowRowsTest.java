@@ -60,6 +60,7 @@ class FollowRowsTest extends FollowFixture {
                     + "); UPDATE t SET v = v || 'z' WHERE id = 3");
         }
         query("INSERT INTO t VALUES (9, 'brief'); DELETE FROM t WHERE id = 9");
+        says(0, "names no valid user", follow("--once"));
         sync("t");
         assertEquals(List.of("{\"id\":1,\"v\":\"a\"}", "{\"id\":1,\"v\":\"y\"}"), history(client, "public.t", "1"));
         assertEquals(List.of("{\"id\":9,\"v\":\"brief\"}", "DELETED"), history(client, "public.t", "9"));

@@ -74,7 +74,7 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
                 if (!snapshot.lock(tables)) {
                     return null;
                 }
-                LedgerOverlay overlay = new LedgerOverlay(moment);
+                LedgerOverlay overlay = new LedgerOverlay(moment, progress);
                 TransactionAssembler assembler =
                         new TransactionAssembler(source, tables, overlay, position, slotLsn, snapshot.lsn());
                 try (ChangeStream stream = new ChangeStream(replication, slot, source.name())) {
@@ -83,7 +83,7 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
                         if (message != null) {
                             assembler.accept(message);
                         }
-                        progress.showStreaming(source, assembler, Long.MAX_VALUE);
+                        progress.showBacklog(overlay.changes());
                     }
                 }
                 FollowState state = assembler.position().state();

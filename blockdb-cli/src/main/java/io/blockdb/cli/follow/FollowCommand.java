@@ -161,48 +161,11 @@ public final class FollowCommand extends BaseCommand {
         }
     }
 
-    /** Without named tables this needs no BlockDB, so that it can always save PostgreSQL's disk. */
     private String remove(PostgresUrl url, @Nullable FollowerName chosen, Set<TableName> named)
             throws IOException, SQLException {
         try (FollowProgress progress = new FollowProgress(session(), "Removing");
                 Source source = new Source(url, chosen)) {
-            progress.await(
-                    source::tryLock, true, "the follower '" + source.name().text() + "' is running");
-            progress.awaitSlot(source, true);
-            if (!named.isEmpty() && removeTables(source, named, progress)) {
-                return "Stopped following " + named + ". The records stay";
-            }
-            Publication publication = new Publication(source);
-            if (source.slot() == null && publication.oid() == 0) {
-                return "PostgreSQL has no slot or publication " + source.name().inSource();
-            }
-            source.dropSlot();
-            publication.drop();
-            return "Removed the slot and the publication " + source.name().inSource() + ". The records stay";
-        }
-    }
-
-    /** Returns whether other tables are still followed. */
-    private boolean removeTables(Source source, Set<TableName> named, FollowProgress progress)
-            throws IOException, SQLException {
-        try (LedgerWriter writer = new LedgerWriter(server(), source.name(), progress)) {
-            FollowCheck.requireFollowed(
-                    named,
-                    writer.hasPosition() ? writer.position().state().tables().keySet() : List.of());
-            FollowState state = writer.position().state();
-            boolean others = !named.containsAll(state.followed());
-            for (TableName table : named) {
-                if (others) {
-                    new Publication(source).remove(state.table(table).membership());
-                }
-                state = state.marked(table, FollowState.Status.REMOVED);
-            }
-            if (!state.equals(writer.position().state())) {
-                writer.recordGap(
-                        others ? writer.position().with(state) : Position.beforeSlot(state),
-                        "stopped following " + named);
-            }
-            return others;
+            return new FollowRemoval(source, server(), progress).run(named);
         }
     }
 }

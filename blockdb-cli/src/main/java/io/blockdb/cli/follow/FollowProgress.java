@@ -46,6 +46,12 @@ final class FollowProgress implements AutoCloseable {
         return written;
     }
 
+    void showBacklog(long changes) {
+        if (bar.due()) {
+            bar.show(CountFormat.format(changes, "change") + " read that the ledger lacks");
+        }
+    }
+
     void showComparing(Source source, TableName table, long done, long estimate) throws SQLException {
         if (isDue(source)) {
             String rows = CountFormat.format(done, "row") + " of " + Text.printable(table.toString());

@@ -62,7 +62,7 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
     }
 
     /** The position is stored before the slot is made. So a slot without one has served another ledger. */
-    private void requireLog(Source.Identity identity, Position position) throws SQLException {
+    void requireLog(Source.Identity identity, Position position) throws SQLException {
         if (!writer.hasPosition() && source.slot() != null) {
             throw FollowException.lostLog("the slot " + source.name().inSource()
                     + " exists, but this ledger has never read it (a second ledger needs its own --name)");

@@ -157,7 +157,7 @@ final class Follower {
     }
 
     /** Applies the commits before an LSN. Without such an end, it returns when a table needs attention. */
-    private void stream(Source source, LedgerWriter writer, List<SourceTable> tables, long until)
+    void stream(Source source, LedgerWriter writer, List<SourceTable> tables, long until)
             throws IOException, SQLException {
         String slot = source.name().inSource();
         try (SqlSession replication = source.connectForReplication();

@@ -21,11 +21,13 @@ final class LedgerOverlay implements RowStore {
     private static final int BYTES_OF_OBJECTS = 64;
 
     private final Moment moment;
+    private final FollowProgress progress;
     private final Map<TableName, NavigableMap<byte[], StoredRow>> tables = new HashMap<>();
     private long bytes;
     private long changes;
 
-    LedgerOverlay(Moment moment) {
+    LedgerOverlay(Moment moment, FollowProgress progress) {
+        this.progress = progress;
         this.moment = moment;
     }
 
@@ -42,6 +44,7 @@ final class LedgerOverlay implements RowStore {
         }
         List<Write> writes = new ArrayList<>();
         for (RowWrite row : part.rows()) {
+            progress.showBacklog(changes + writes.size());
             StoredRow stored = get(row.key());
             Write write = row.resolve(stored, row.origin().equals(row.key()) ? stored : get(row.origin()), new Notes());
             if (write != null) {
@@ -59,7 +62,9 @@ final class LedgerOverlay implements RowStore {
     @Override
     public StoredRow get(RowKey key) throws IOException {
         StoredRow row = changed(key.table()).get(key.bytes());
-        return row != null ? row : StoredRow.read(moment, key);
+        return row != null
+                ? row
+                : StoredRow.readQuickly(moment, key, moment.cut().hasShards());
     }
 
     @Override

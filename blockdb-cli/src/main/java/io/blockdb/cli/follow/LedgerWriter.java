@@ -5,19 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.IdempotentWriter;
 import io.blockdb.client.wire.Write;
-import io.blockdb.db.KeyRange;
 import io.blockdb.db.RefusedException;
+import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
-import io.blockdb.service.ScanCursor;
-import io.blockdb.service.StoreScan;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -57,6 +56,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
     private long cacheWeight;
     private long queueWeight;
     private long sequence;
+    private String principal = "";
     private @Nullable Position position;
 
     /** Parts that have one author, and no key twice. */
@@ -108,6 +108,10 @@ final class LedgerWriter implements RowStore, AutoCloseable {
 
     @Override
     public void add(Part part) throws IOException {
+        if (!part.author().hasEndUser() && part.details().containsKey("context")) {
+            progress.warnOnce("a message names no valid user, so it is only in '" + name.transactions()
+                    + "': expected JSON whose \"user\" has up to 128 bytes, without / and #");
+        }
         int weight = part.weight();
         if (queue.isEmpty() || !queue.get(queue.size() - 1).takes(part, weight)) {
             queue.add(new Batch());
@@ -140,7 +144,13 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         if (queuedKeys.contains(key)) {
             flush();
         }
-        StoredRow stored = read(key);
+        Entry entry = server.now().get(key.table(), key.bytes(), EntryDetail.AUTHOR);
+        StoredRow stored = entry == null ? StoredRow.ABSENT : StoredRow.of(entry.revision());
+        Entry.Author author = entry == null ? null : entry.author();
+        if (author != null && isForeign(Author.parse(author.id()).principal())) {
+            // What another principal has written must not become part of a row.
+            stored = stored.withoutValue();
+        }
         cache.put(key, CompletableFuture.completedFuture(stored.withoutValue()));
         return stored;
     }
@@ -150,6 +160,15 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         flush();
         cache.clear();
         return RowStore.Cursor.of(server.now(), table);
+    }
+
+    /** Without authentication, writers cannot be told apart. */
+    private boolean isForeign(String writer) throws IOException {
+        if (!writer.isEmpty() && principal.isEmpty()) {
+            principal = server.execute(AccountCalls.caller().orEmpty(ErrorCode.values()))
+                    .orElse("");
+        }
+        return !writer.isEmpty() && !writer.equals(principal);
     }
 
     /** Writes what is queued, and a position that belongs to no part. */
@@ -301,22 +320,11 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         return Task.await(cache.computeIfAbsent(key, this::fetch));
     }
 
-    /** For a get, the server parses the entry's whole block to find its author. A scan does not, but asks every shard. */
-    private StoredRow read(RowKey key) throws IOException {
-        if (sharded) {
-            return StoredRow.read(server.now(), key);
-        }
-        KeyRange range = KeyRange.between(key.bytes(), Arrays.copyOf(key.bytes(), key.bytes().length + 1));
-        try (ScanCursor found = server.now().scan(StoreScan.of(key.table(), range, EntryDetail.VALUE))) {
-            return found.next() ? StoredRow.of(found.entry().revision()) : StoredRow.ABSENT;
-        }
-    }
-
     private CompletableFuture<StoredRow> fetch(RowKey key) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return read(key).withoutValue();
+                        return StoredRow.readQuickly(server.now(), key, sharded).withoutValue();
                     } catch (IOException e) {
                         throw new CompletionException(e);
                     }

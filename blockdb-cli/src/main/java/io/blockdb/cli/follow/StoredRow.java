@@ -3,10 +3,13 @@ package io.blockdb.cli.follow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.client.wire.Write;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
 import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +41,17 @@ record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
     static StoredRow read(Moment moment, RowKey key) throws IOException {
         Entry entry = moment.get(key.table(), key.bytes(), EntryDetail.VALUE);
         return entry == null ? ABSENT : of(entry.revision());
+    }
+
+    /** For a get, the server parses the entry's whole block to find its author. A scan does not, but asks every shard. */
+    static StoredRow readQuickly(Moment moment, RowKey key, boolean sharded) throws IOException {
+        if (sharded) {
+            return read(moment, key);
+        }
+        KeyRange range = KeyRange.between(key.bytes(), Arrays.copyOf(key.bytes(), key.bytes().length + 1));
+        try (ScanCursor found = moment.scan(StoreScan.of(key.table(), range, EntryDetail.VALUE))) {
+            return found.next() ? of(found.entry().revision()) : ABSENT;
+        }
     }
 
     boolean exists() {

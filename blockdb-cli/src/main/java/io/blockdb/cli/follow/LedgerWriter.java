@@ -5,9 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.IdempotentWriter;
 import io.blockdb.client.wire.Write;
 import io.blockdb.db.RefusedException;
+import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
@@ -41,6 +45,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
     private final FollowerName name;
     private final FollowProgress progress;
     private final RowKey positionKey;
+    private final boolean sharded;
     private final ExecutorService readers = Executors.newFixedThreadPool(READERS);
 
     /** What the ledger probably has, without values. A wrong guess fails a condition. */
@@ -51,6 +56,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
     private long cacheWeight;
     private long queueWeight;
     private long sequence;
+    private String principal = "";
     private @Nullable Position position;
 
     /** Parts that have one author, and no key twice. */
@@ -82,6 +88,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         this.progress = progress;
         positionKey = new RowKey(name.position(), Position.KEY);
         Moment moment = LedgerTables.fixedMoment(server);
+        sharded = moment.cut().hasShards();
         sequence = StoredRow.read(moment, positionKey).sequence();
         position = Position.read(moment, name.position());
     }
@@ -101,6 +108,10 @@ final class LedgerWriter implements RowStore, AutoCloseable {
 
     @Override
     public void add(Part part) throws IOException {
+        if (!part.author().hasEndUser() && part.details().containsKey("context")) {
+            progress.warnOnce("a message names no valid user, so it is only in '" + name.transactions()
+                    + "': expected JSON whose \"user\" has up to 128 bytes, without / and #");
+        }
         int weight = part.weight();
         if (queue.isEmpty() || !queue.get(queue.size() - 1).takes(part, weight)) {
             queue.add(new Batch());
@@ -133,7 +144,13 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         if (queuedKeys.contains(key)) {
             flush();
         }
-        StoredRow stored = StoredRow.read(server.now(), key);
+        Entry entry = server.now().get(key.table(), key.bytes(), EntryDetail.AUTHOR);
+        StoredRow stored = entry == null ? StoredRow.ABSENT : StoredRow.of(entry.revision());
+        Entry.Author author = entry == null ? null : entry.author();
+        if (author != null && isForeign(Author.parse(author.id()).principal())) {
+            // What another principal has written must not become part of a row.
+            stored = stored.withoutValue();
+        }
         cache.put(key, CompletableFuture.completedFuture(stored.withoutValue()));
         return stored;
     }
@@ -143,6 +160,15 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         flush();
         cache.clear();
         return RowStore.Cursor.of(server.now(), table);
+    }
+
+    /** Without authentication, writers cannot be told apart. */
+    private boolean isForeign(String writer) throws IOException {
+        if (!writer.isEmpty() && principal.isEmpty()) {
+            principal = server.execute(AccountCalls.caller().orEmpty(ErrorCode.values()))
+                    .orElse("");
+        }
+        return !writer.isEmpty() && !writer.equals(principal);
     }
 
     /** Writes what is queued, and a position that belongs to no part. */
@@ -257,10 +283,33 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         if (position == null || !next.state().equals(position.state())) {
             all.add(put(name.position(), Position.STATE_KEY, next.state().toJson(), null));
         }
-        WriteResult result = server.execute(IdempotentWriter.call(all, author, true));
+        WriteResult result;
+        try {
+            result = server.execute(IdempotentWriter.call(all, author, true));
+        } catch (RefusedException e) {
+            throw explained(e, all);
+        }
         sequence = result.commit().sequence();
         position = next;
         return result;
+    }
+
+    /** The log keeps a refused row, so correcting it in PostgreSQL does not help. */
+    private static RuntimeException explained(RefusedException refusal, List<Write> writes) {
+        boolean rule = refusal.reason() == RefusedException.Reason.RULE_VIOLATED;
+        if (!rule && refusal.reason() != RefusedException.Reason.DUPLICATE_VALUE) {
+            return refusal;
+        }
+        String row = refusal.operations().stream()
+                .findFirst()
+                .map(writes::get)
+                .map(write -> new RowKey(write.table(), write.key()).toString())
+                .orElse("a row");
+        return FollowException.refusal(
+                "BlockDB refuses " + row + ": " + refusal.getMessage(),
+                "The history needs each committed row, so "
+                        + (rule ? "remove the rule with table alter --require ''" : "delete the unique index")
+                        + ", and start the follower again");
     }
 
     private static Write put(TableName table, String key, byte[] value, @Nullable Long expected) {
@@ -275,7 +324,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return StoredRow.read(server.now(), key).withoutValue();
+                        return StoredRow.readQuickly(server.now(), key, sharded).withoutValue();
                     } catch (IOException e) {
                         throw new CompletionException(e);
                     }

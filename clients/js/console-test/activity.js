@@ -16,7 +16,7 @@ import {
   verdictOf,
   visit,
 } from "./browser.js";
-import { cli, demo, sharded, single } from "./servers.js";
+import { cli, demo, sharded, single, tokenOfNew } from "./servers.js";
 
 /** @typedef {import("./browser.js").Page} Page */
 
@@ -95,7 +95,7 @@ test("an auditor finds what Ann has changed in a week, and what was booked into 
   await page.getByLabel("Any field contains").fill("inv-2185");
   await page.keyboard.press("Enter");
   await settled(page);
-  assert.equal(await page.locator(":focus").getAttribute("name"), "text");
+  assert.equal(await page.locator(":focus").getAttribute("name"), '{"amount":1,"amount":9}');
   assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
   assert.match(await textOf(page), /P-1902.*4900\.00/);
   assert.doesNotMatch(await textOf(page), /12480/);
@@ -122,7 +122,7 @@ test("sums and files cover the rows beyond the page, as on the command line", as
   const server = await sharded;
   const table = "fees";
   await server.admin.createTable(table, { policy: "versioned", erasable: true });
-  const values = [...Array(26).fill('{"amount":0.25,"to":{"name":"=Zoë"},"tags":["a",1],"note":null}'), "text", "gone"];
+  const values = [...Array(26).fill('{"amount":0.25,"to":{"name":"=Zoë"},"tags":["a",1],"zip":"007"}'), "text", "gone"];
   await server.admin.batch(values.map((value, i) => ({ type: "put", table, key: `k${10 + i}`, value })));
   await server.admin.request("erase", { body: { table, key: "k37", reason: "asked", wait_ms: 0 } });
   const diff = ["--url", server.url, "diff", "--table", table, "--for-spreadsheet", "--fields", "*"];
@@ -138,6 +138,37 @@ test("sums and files cover the rows beyond the page, as on the command line", as
   const rows = await downloadedRows(page);
   await press(page, "Show more");
   assert.deepEqual([await changedKeys(page), rows.length, sumsOf(rows)], [rows.map(({ key }) => key), 29, [0, 6.5]]);
+  const log = ["--url", server.url, "log", "--table", table, "--for-spreadsheet"];
+  assert.deepEqual(rows, rowsOf(await cli(log, server.token)));
+});
+
+test("a rare field, a long value and the steps within a period can all be taken away", async (t) => {
+  const server = await sharded;
+  const table = "refunds";
+  await server.admin.createTable(table, { policy: "versioned" });
+  await server.admin.put("a", JSON.stringify({ amount: 5000, scan: "x".repeat(140_000) }), { table });
+  await server.admin.put("b", '{"amount":1}', { table });
+  await server.admin.put("b", '{"amount":40,"by hand":true}', { table, onBehalfOf: "ann" });
+  await server.admin.delete("b", { table });
+  const page = await tab(t, server, await tokenOfNew(server, { name: "refunder", role: "reader", table }));
+  await visit(page, "activity?kind=added&sum=amount");
+  assert.match(await textOf(page), /Before 0 After 5,001 /);
+  await press(page, "Add a filter");
+  await press(page, "Another field");
+  await page.getByLabel("Name", { exact: true }).fill("by hand");
+  await page.getByLabel("It has").selectOption("boolean");
+  await press(page, "Use this field");
+  await page.getByRole("combobox", { name: "Value" }).waitFor();
+  await page.getByLabel("Show", { exact: true }).selectOption("everything");
+  await press(page, "Apply");
+  assert.deepEqual(await changedKeys(page), ["b", "b"]);
+
+  await visit(page, "changes?table=refunds&for=ann");
+  const steps = rowsOf(await readFile(await saved(page, "Download every step"), "utf8"));
+  assert.deepEqual(
+    steps.map((row) => [row.end_user, row["before(amount)"], row["after(amount)"]].join()),
+    [",40,", "ann,1,40", ",,1"],
+  );
 });
 
 test("a long search shows its progress, stops and continues, and its rows come from receipts", async (t) => {

@@ -47,6 +47,15 @@ test("a correction changes only its field, and fails if somebody else was faster
   const after = await stored();
   assert.deepEqual([after?.text(), after?.expiresAt], [value.replace("10.50", "12.50"), before?.expiresAt ?? 0]);
 
+  await server.admin.put("c2", "a\r\nb\nc\rold", { table });
+  await visit(page, "record?table=contracts&key=c2");
+  await press(page, "Correct the record");
+  await page.getByRole("textbox").fill("a\nb\nc\nnew");
+  await press(page, "Review");
+  await press(page, "Yes, save the correction");
+  assert.equal((await server.admin.get("c2", { table }))?.text(), "a\r\nb\nc\rnew");
+
+  await visit(page, "record?table=contracts&key=c1");
   for (const meanwhile of [
     () => server.admin.put("c1", '{"fee":1}', { table }),
     () => server.admin.request("erase", { body: { table, key: "c1", reason: "asked", wait_ms: 0 } }),
@@ -83,7 +92,7 @@ test("an erasure shows what it removes, and where the value may still be", async
   );
   await mustBeAccessible(page, "the erasure");
   await byKeyboard(page, "Yes, erase for ever");
-  assert.match(await dialogOf(page), /erased 1 of 1 value\. It knows of no copy/);
+  assert.match(await dialogOf(page), /erased 1 of 1 value\. The record still has 2 values/);
   await page.keyboard.press("Escape");
   assert.match(await textOf(page), /This value was erased.* Bern .* Reason: request 17/);
 
@@ -95,9 +104,13 @@ test("an erasure shows what it removes, and where the value may still be", async
   );
   await press(page, "Erase a value");
   await byKeyboard(page, "Reason", "request 18");
+  await server.admin.put("p1", "written meanwhile", { table });
   await press(page, "Yes, erase for ever");
-  assert.match(await dialogOf(page), /2 of 2 values.* node3 does not answer.* continuous backup .* backup monday/);
-  assert.doesNotMatch(await textOf(page), /Basel|Bern|Chur|Erase a value/);
+  assert.match(
+    await dialogOf(page),
+    /2 of 2 values.* still has 1 value.* node3 does not answer.* continuous backup .* backup monday/,
+  );
+  assert.doesNotMatch(await textOf(page), /Basel|Bern|Chur/);
 
   await visit(page, "record?table=invoices&key=acme/2026-06/INV-2183");
   await press(page, "Erase a value");

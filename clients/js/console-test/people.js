@@ -71,7 +71,7 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
   assert.match(await textOf(auditor), /P-1042 Added by bank-feed .* Changed by jonas/);
   assert.equal(await marks(auditor, ".mark"), "partly proved");
   await visit(auditor, "activity?table=payments&kind=changed");
-  assert.match(await textOf(auditor), /P-1042 in payments Changed by jonas [^→]*$/);
+  assert.match(await textOf(auditor), /not include the values of payments.*P-1042 in payments Changed by jonas [^→]*$/);
   assert.equal(await marks(auditor, ".mark"), "proved");
   await visit(auditor, "record?table=invoices&key=acme/2026-06/INV-2183");
   await press(auditor, "Part of a transaction");

@@ -99,8 +99,8 @@ export class ActivityList {
   }
 
   /** The rows and all that follow them, as the server lists them. */
-  all = async () => [
-    ...this.rows.map(({ change }) => change),
-    ...(this.more ? await fetchAllChanges(this.#page, "activity", this.#question) : []),
-  ];
+  all = () => {
+    const begun = { changes: this.rows.map(({ change }) => change), cursor: this.#question.cursor };
+    return fetchAllChanges(this.#page, "activity", this.#question, begun);
+  };
 }

@@ -87,18 +87,20 @@ export async function open(page) {
   }
   const totals = changeTotals(page, list.all);
   const progress = keepSearching(page, list);
+  const unread = (table ? [table] : names).filter((name) => !user.reads(name)).join(", ");
+  const rights = html`Your role does not include the values of ${stored(unread)}. No filter of fields finds them, and no sum has them.`;
   const hint = author ? "A name must match exactly, also in upper and lower case." : "";
   return () => html`${heading("Activity", { below, actions: list.rows.length > 0 && periodEvidenceButton(page, list.all) })}
-    ${search()}${list.gaps.view("value")}${totals()}
+    ${search()}${unread ? notice("info", rights) : nothing}${list.gaps.view("value")}${totals()}
     <section class="card" aria-labelledby="count">
       <div class="title">
         <div>
           <h2 id="count" aria-live="polite">${counted(list.rows.length, "entry", "entries")}${list.more ? " so far" : ""}</h2>
-          <p class="soft">Nothing proves that this list is complete. A key leads to its history, and a mark to its receipt.</p>
+          <p class="soft">Nothing proves that this list is complete. A key leads to its history, and a mark to its receipt. ${hint}</p>
         </div>
-        ${list.rows.length > 0 ? csvButton(page, list.all) : nothing}
+        ${list.rows.length > 0 ? csvButton(page, list.all, "activity") : nothing}
       </div>
       ${list.rows.length > 0 ? html`<ul class="changes">${list.rows.map((row) => rowView(page, row))}</ul>` : nothing}
-      ${list.more ? progress() : list.rows.length === 0 ? html`<p class="empty">The server has found no such entry. ${hint}</p>` : nothing}
+      ${list.more ? progress() : list.rows.length === 0 ? html`<p class="empty">The server has found no such entry.</p>` : nothing}
     </section>`;
 }

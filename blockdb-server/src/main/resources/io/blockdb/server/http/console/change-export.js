@@ -17,7 +17,8 @@ import { SEARCH_TIMEOUT } from "./server.js";
 import { counted, digits, explained, grouped, textOf } from "./text.js";
 
 /**
- * @typedef {import("./client/index.js").RecordChange & {table: string}} Change
+ * @typedef {import("./client/index.js").RecordChange & {table: string, ledger?: string, sequence?: number, reason?: string}} Change
+ *   only an entry of the activity has a `sequence`
  * @typedef {Partial<ReturnType<typeof import("./change-search.js").questionOf>>
  *   & {cursor?: string, keysOnly?: boolean, pageSize?: number, onGaps?: import("./search.js").Gaps["note"]}} Question
  * @typedef {import("./page.js").Page} Page
@@ -25,6 +26,7 @@ import { counted, digits, explained, grouped, textOf } from "./text.js";
 
 const SIDES = /** @type {const} */ (["before", "after"]);
 const FIELDS_MAX = 500;
+const EXCEL_CELL_MAX = 32_767;
 
 /**
  * One page of changes as the server gives it. Each value has a state, which tells an erased one from one that was left out.
@@ -44,7 +46,8 @@ export async function fetchChanges(
   reportGaps(answer, { onGaps });
   const changes = answer.list(route === "diff" ? "changes" : "entries").map((row) => {
     const table = others.table ?? row.text("table");
-    const change = { ...readChange(row, table), table, ledger: row.text("ledger_id") };
+    const [sequence, reason] = [row.countIfAny("sequence_number"), row.textIfAny("reason")];
+    const change = { ...readChange(row, table), table, sequence, reason, ledger: row.text("ledger_id") };
     for (const side of SIDES.filter((one) => row.has(one))) {
       const state = change[side]?.value ? "present" : row.object(side).has("erasure_sequence") ? "erased" : "withheld";
       Object.assign(change[side] ?? {}, { state });
@@ -54,31 +57,46 @@ export async function fetchChanges(
   return { changes, answer, cursor: answer.textIfAny("cursor") };
 }
 
-/** @type {(page: Page, route: "diff" | "activity", question: Question) => Promise<Change[]>} */
-export async function fetchAllChanges(page, route, question) {
+/**
+ * A whole list, also with the long values that the server leaves out of a page.
+ *
+ * @param {Page} page
+ * @param {"diff" | "activity"} route
+ * @param {Question} question
+ * @param {{changes: Change[], cursor?: string}} [begun] the part that is already loaded
+ */
+export async function fetchAllChanges(page, route, question, begun) {
   const all = [];
-  let [{ cursor }, bytes] = [question, 0];
-  do {
-    if (all.length >= EXPORTED_MAX || bytes > BYTES_MAX) {
-      throw new Error(`more than ${digits(all.length)} changes are too much for a browser: narrow the search`);
+  let bytes = 0;
+  let next = begun ?? (await fetchChanges(page, route, question));
+  for (;;) {
+    for (const change of next.changes) {
+      for (const entry of SIDES.flatMap((side) => change[side] ?? [])) {
+        if (entry.state === "withheld" && page.user.reads(change.table)) {
+          const query = { sequence: entry.sequence, ledger: change.ledger };
+          const receipt = new Fields(await page.db.request("ledger/receipt", { query, signal: page.signal }));
+          Object.assign(entry, receipt.has("value") && { value: receipt.bytes("value"), state: "present" });
+        }
+        bytes += entry.value?.length ?? 0;
+      }
+      if (all.push(change) > EXPORTED_MAX || bytes > BYTES_MAX) {
+        throw new Error(`more than ${digits(all.length - 1)} changes are too much for a browser: narrow the search`);
+      }
     }
-    const next = await fetchChanges(page, route, { ...question, cursor });
-    all.push(...next.changes);
-    bytes = next.changes.reduce(
-      (sum, one) => sum + (one.before?.value?.length ?? 0) + (one.after?.value?.length ?? 0),
-      bytes,
-    );
-    cursor = next.cursor;
-  } while (cursor);
-  return all;
+    if (!next.cursor) {
+      return all;
+    }
+    next = await fetchChanges(page, route, { ...question, cursor: next.cursor });
+  }
 }
 
 /**
- * The lines of `blockdb-cli diff --fields '*'`, each with its table before it.
+ * The lines of `blockdb-cli diff --fields '*'`, or for entries those of `blockdb-cli log`.
  *
  * @param {Change[]} changes
  */
 function linesOf(changes) {
+  const ofEntries = changes[0]?.sequence !== undefined;
   const objects = changes.map((change) => SIDES.map((side) => flat(change[side]?.value ?? new Uint8Array())));
   const fields = [...new Set(objects.flat().flatMap((object) => [...(object?.keys() ?? [])]))].sort();
   if (fields.length > FIELDS_MAX) {
@@ -91,14 +109,19 @@ function linesOf(changes) {
     const raw = [change.key, ...SIDES.map((side, j) => (!objects[i][j] && change[side]?.value) || new Uint8Array())];
     const isText = raw.every((bytes) => textOf(bytes) !== undefined);
     const [key, ...wholes] = raw.map((bytes) => (isText ? String(textOf(bytes)) : toBase64(bytes)));
+    const place = [change.table, change.ledger, change.sequence, change.before?.sequence, change.reason];
+    // An erasure may be about an old value of a record that is still there.
+    const absent = ofEntries && change.kind === "erased" ? "" : "absent";
     return [
-      ...[change.table, key, change.kind, formatTime(BigInt(timestamp)), authorName ?? principal, onBehalfOf],
-      ...[reference, String(change.eventCount), ...SIDES.map((side) => change[side]?.state ?? "absent")],
+      ...(ofEntries ? place.map((one) => String(one ?? "")) : []),
+      ...[key, change.kind, formatTime(BigInt(timestamp)), authorName ?? principal, onBehalfOf],
+      ...[reference, String(change.eventCount), ...SIDES.map((side) => change[side]?.state ?? absent)],
       ...fields.flatMap((field) => objects[i].map((object) => cell(object?.get(field)))),
       ...[...wholes, isText ? "text" : "base64"],
     ];
   });
-  const first = "table key kind time author end_user reference event_count before_state after_state".split(" ");
+  const leading = ofEntries ? "table ledger_id sequence_number before_sequence reason " : "";
+  const first = `${leading}key kind time author end_user reference event_count before_state after_state`.split(" ");
   return [
     [...first, ...fields.flatMap((field) => SIDES.map((side) => `${side}(${field})`)), ...SIDES, "encoding"],
     ...lines,
@@ -108,20 +131,27 @@ function linesOf(changes) {
 /**
  * @param {Page} page
  * @param {() => Promise<Change[]>} all
- * @param {string} [table] names the file, which then needs no column for it
+ * @param {string} name of the file
  */
-export function csvButton(page, all, table) {
+export function csvButton(page, all, name, label = "Download CSV") {
   const save = async () => {
-    const lines = linesOf(await all()).map((line) => line.slice(table ? 1 : 0));
-    download(table ? `${table}-changes.csv` : "activity.csv", csvOf(lines));
+    const lines = linesOf(await all());
+    download(`${name}.csv`, csvOf(lines));
+    const long = lines.flat().filter((cell) => cell.length > EXCEL_CELL_MAX).length;
+    if (long > 0) {
+      const text = `Excel cannot hold ${counted(long, "cell")} of more than ${digits(EXCEL_CELL_MAX)} characters.`;
+      page.dialog("The file has long cells", notice("warn", text));
+    }
   };
-  return action(page, "Download CSV", save, { sign: "save" });
+  return action(page, label, save, { sign: "save" });
 }
 
 /** @type {(changes: Change[], field: string) => Promise<unknown>} The sums of one table. */
 async function sumsView(changes, field) {
+  // A value that fills no column of the CSV is in no sum, such as one that has a field twice.
+  const usable = (/** @type {Uint8Array | null} */ value) => (value && flat(value) ? value : null);
   const sides = SIDES.map((side) =>
-    changes.flatMap((one) => (one[side] ? { key: one.key, value: one[side].value } : [])),
+    changes.flatMap((one) => (one[side] ? { key: one.key, value: usable(one[side].value) } : [])),
   );
   const results = await Promise.all(
     [...sides, sides.flat()].map((values) => search(values, { sum: `${field}:number` })),

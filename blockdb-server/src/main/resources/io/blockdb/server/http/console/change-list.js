@@ -1,6 +1,7 @@
 // Loads the changes of a table between two moments, portion by portion, with their marks.
 
 import { fetchAllChanges } from "./change-export.js";
+import { toBase64 } from "./client/codec.js";
 import { Verdict } from "./client/index.js";
 import { parseAuthor } from "./client/verifier/author.js";
 import { checkedOf, checkList, completenessOf, notChecked, Pager, provedName, withProofs } from "./proofs.js";
@@ -93,6 +94,15 @@ export class ChangeList {
           table: this.question.table,
           events: change.events.map((event, i) => ({ ...event, authorName: steps[i].authorName })),
         }));
+
+  /** Each entry that these records got in the period, as the server lists them. */
+  allSteps = async () => {
+    const { table, from, to } = this.question;
+    const keys = new Set((await this.all()).map(({ key }) => toBase64(key)));
+    return (await fetchAllChanges(this.#page, "activity", { table, from, to })).filter(({ key }) =>
+      keys.has(toBase64(key)),
+    );
+  };
 
   /** @param {string} author */
   async #nameOf(author) {

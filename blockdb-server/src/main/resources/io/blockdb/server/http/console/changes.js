@@ -94,6 +94,10 @@ export async function open(page) {
   }
   const proving = html`<a class="button controls" href=${address("changes", new URLSearchParams([...params, ["complete", "yes"]]))}
     title="The browser checks every record with this beginning of the key. In a large table that takes long.">Prove that the list is complete</a>`;
+  const everyStep = () => html`<p class="title controls">
+    <span class="soft">Sums and CSV compare the start of the period with its end, whoever took the steps between.</span>
+    ${csvButton(page, list.allSteps, `${name}-steps`, "Download every step")}
+  </p>`;
   const who = byAuthor({ author, authorName: list.authorName });
   const whom = endUser ? html` on behalf of ${stored(endUser)}` : nothing;
   const by = author || endUser ? html` with such a change ${who}${whom}` : nothing;
@@ -102,9 +106,10 @@ export async function open(page) {
       <div class="title">
         <div class="row"><h2 id="count" aria-live="polite">${lengthOf(list, "record", total)}${by}</h2>${list.check?.mark()}</div>
         <div class="row controls">
-          ${provable && !complete ? proving : nothing}${list.rows.length > 0 ? csvButton(page, list.all, name) : nothing}
+          ${provable && !complete ? proving : nothing}${list.rows.length > 0 ? csvButton(page, list.all, `${name}-changes`) : nothing}
         </div>
       </div>
+      ${list.more || list.rows.some(({ change }) => change.eventCount > 1) ? everyStep() : nothing}
       ${
         list.rows.length > 0
           ? html`<ul class="changes">${list.rows.map((row) => rowView(name, row, user.reads(name)))}</ul>`

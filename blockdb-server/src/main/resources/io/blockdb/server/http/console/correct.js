@@ -23,15 +23,23 @@ const CONFLICT =
 /** @type {(typed: string, text: string) => boolean} A browser changes the ends of lines. */
 const isEdited = (typed, text) => typed !== text.replace(/\r\n?/g, "\n");
 
+/** @type {(typed: string, text: string) => string} Gives the lines before and behind an edit their old ends. */
+function withLineEnds(typed, text) {
+  const [lines, old, ends] = [typed.split("\n"), text.split(/\r\n?|\n/), text.match(/\r\n?|\n/g) ?? []];
+  const edited = lines.findIndex((line, i) => line !== old[i]);
+  const endOf = (/** @type {number} */ i) => ends[edited < 0 || i < edited ? i : i + old.length - lines.length];
+  return lines.reduce((all, line, i) => all + (endOf(i - 1) ?? ends[0] ?? "\n") + line);
+}
+
 /** @type {(leaf: Leaf, typed: string) => string} A field keeps its type. An empty one takes that of the input. */
-function jsonOf({ place, type }, typed) {
+function jsonOf({ place, type, text }, typed) {
   const bare = typed.trim();
   const found = NUMBER.test(bare) ? "number" : /^(true|false)$/.test(bare) ? "boolean" : "text";
   if ((type === "number" || type === "boolean") && found !== type) {
     const expected = type === "number" ? "a number such as 1200.50" : "true or false";
     throw new Error(`the field ${labelOf(place)} needs ${expected}, but has “${typed}”`);
   }
-  return type === "text" || found === "text" ? JSON.stringify(typed) : bare;
+  return type === "text" || found === "text" ? JSON.stringify(withLineEnds(typed, text)) : bare;
 }
 
 /**
@@ -56,7 +64,7 @@ export function correctionForm(page, { table, key, sequence, expiresAt }, text) 
     const next = new TextEncoder().encode(
       byField
         ? text.replace(TOKEN, (token, colon) => (colon ? token : edits.shift() || token))
-        : field("whole").replaceAll("\n", text.includes("\r\n") ? "\r\n" : "\n"),
+        : withLineEnds(field("whole"), text),
     );
     if (isJson && leavesOf(next)[0].type === "raw") {
       throw new Error("the new value must be JSON like the old one, with each name once: check its quotes and commas");

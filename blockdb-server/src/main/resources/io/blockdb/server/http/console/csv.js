@@ -3,8 +3,12 @@
 /** A spreadsheet that expects semicolons or tabs begins a new cell behind these, whatever the quotes say. */
 const FORMULA = /(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g;
 
-/** @param {string} text */
-function cell(text) {
+/** A spreadsheet drops leading zeros, and keeps 15 digits. */
+const LOSES_DIGITS = /^(0\d+|-?\d{16,})$/;
+
+/** @param {string} given */
+function cell(given) {
+  const text = given.replace(LOSES_DIGITS, "'$&");
   return /^-?\d+(\.\d+)?$/.test(text) ? text : `"${text.replace(FORMULA, "$1'").replaceAll('"', '""')}"`;
 }
 

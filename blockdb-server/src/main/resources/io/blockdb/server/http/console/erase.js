@@ -41,10 +41,19 @@ const remainsOf = ({ backups, quarantined_copies: copies, backup_pending: pendin
   ...copies.map((copy) => `A repair has left the file ${copy}, which may still have the value.`),
 ];
 
-/** @param {Outcome[]} outcomes */
-function reportOf(outcomes) {
+/** @type {(page: import("./page.js").Page, record: Revision) => Promise<string[]>} Somebody may have written meanwhile. */
+async function remainsInRecord({ db }, { table, key }) {
+  let left = 0;
+  for await (const { value } of db.history(key, { table })) {
+    left += value ? 1 : 0;
+  }
+  return left > 0 ? [`The record still has ${counted(left, "value")}, which may have the same data.`] : [];
+}
+
+/** @type {(outcomes: Outcome[], inRecord: string[]) => unknown} */
+function reportOf(outcomes, inRecord) {
   const done = outcomes.flatMap(({ erased }) => erased ?? []);
-  const remains = [...new Set(done.flatMap(remainsOf))];
+  const remains = [...inRecord, ...new Set(done.flatMap(remainsOf))];
   const failed = outcomes.filter(({ erased }) => !erased);
   return html`<p>This server has erased ${done.length} of ${counted(outcomes.length, "value")}.</p>
     ${failed.map(({ revision, error }) => notice("bad", html`The value of ${time(revision.timestamp ?? 0)}: ${explained(error)}`))}
@@ -80,8 +89,8 @@ export async function offerErasure(page, { keep }, history) {
       (error) => ({ revision, error }),
     );
   };
-  /** @type {Outcome[]} */
-  let outcomes = [];
+  /** @type {unknown} */
+  let report;
   openForm(page, {
     title: "Erase a value",
     verb: "Erase for ever",
@@ -102,11 +111,13 @@ export async function offerErasure(page, { keep }, history) {
       ];
     },
     async send(field) {
-      outcomes = await Promise.all(chosen(field("which")).map((one) => erase(one, field("reason"))));
+      const outcomes = await Promise.all(chosen(field("which")).map((one) => erase(one, field("reason"))));
       if (!outcomes.some(({ erased }) => erased)) {
         throw outcomes[0].error;
       }
+      const unknown = () => ["The record could not be read again. Look whether it has other values."];
+      report = reportOf(outcomes, await remainsInRecord(page, values[0]).catch(unknown));
     },
-    done: () => page.dialog("Where the value may still be", reportOf(outcomes)),
+    done: () => page.dialog("Where the value may still be", report),
   });
 }

@@ -185,7 +185,8 @@ function pageOf(user, params, signal) {
     signal,
     db,
     user,
-    redraw,
+    // The requests of a page that the user has left fail, and that is no news.
+    redraw: () => signal.aborted || redraw(),
     reload: visit,
     go(hash) {
       const before = location.hash;

@@ -1,9 +1,10 @@
 // The controls above a list. Each one changes the address, and the page follows that.
 
+import { writtenName } from "./client/find/fields.js";
 import { labelOf } from "./fields.js";
 import { live } from "./lit/directives/live.js";
 import { html, nothing } from "./lit/lit-html.js";
-import { checkbox, icon, notice, stored, submitted } from "./parts.js";
+import { checkbox, icon, notice, selectField, stored, submitted } from "./parts.js";
 import { Pager } from "./proofs.js";
 import { conditionOf, split, TESTS } from "./query.js";
 import { counted, shortened, visible } from "./text.js";
@@ -150,7 +151,7 @@ export function columnChooser(page, all, shown, go) {
  * @param {{form: unknown, groups?: boolean}} options the form above the filters, and whether the totals can have groups
  */
 export function searchView(page, query, columns, go, options) {
-  const fields = columns.filter(({ field }) => field !== "");
+  let fields = columns.filter(({ field }) => field !== "");
   /** @type {{column: Column, test: string, value: string} | undefined} The filter that the user is building. */
   let draft;
   const testsOf = (/** @type {Column} */ { kind }) => [...TESTS].filter(([, test]) => (test.kind ?? kind) === kind);
@@ -158,6 +159,30 @@ export function searchView(page, query, columns, go, options) {
     draft = { column, test: testsOf(column)[0][0], value: column.kind === "boolean" ? "true" : "" };
     page.redraw();
   };
+
+  /** @param {Column} column Quotes tell the name "a.b" from the field b within a. */
+  const optionOf = ({ field }) => [
+    field,
+    fields.some((other) => other.field === labelOf(field)) ? field : labelOf(field),
+  ];
+  const addField = submitted((typed) => {
+    const field = typed("name").split(".").map(writtenName).join(".");
+    const column = { field, kind: /** @type {Column["kind"]} */ (typed("kind")) };
+    fields = [...fields.filter((other) => other.field !== field), column];
+    page.closeDialog();
+    begin(column);
+  });
+  const otherField = html`<form class="stack" @submit=${addField}>
+    <p class="soft">The lists have only the fields of some records. Name another one to filter by it, or to add it up.</p>
+    <label>Name <input name="name" required placeholder="customer.city" autocapitalize="none" spellcheck="false" /></label>
+    ${selectField("It has", "kind", [
+      ["text", "texts"],
+      ["number", "numbers"],
+      ["date", "dates"],
+      ["boolean", "true or false"],
+    ])}
+    <p><button class="send">Use this field</button></p>
+  </form>`;
 
   /** @param {NonNullable<typeof draft>} filter */
   const builder = (filter) => {
@@ -173,11 +198,8 @@ export function searchView(page, query, columns, go, options) {
       filter.value = /** @type {HTMLInputElement} */ (event.target).value;
     };
     return html`<form class="fields builder" id="builder" aria-label="New filter" @submit=${add}>
-      ${choice(
-        "Field",
-        fields.map(({ field }) => [field, labelOf(field)]),
-        filter.column.field,
-        (name) => begin(fields.find(({ field }) => field === name) ?? fields[0]),
+      ${choice("Field", fields.map(optionOf), filter.column.field, (name) =>
+        begin(fields.find(({ field }) => field === name) ?? fields[0]),
       )}
       ${choice(
         "Condition",
@@ -208,6 +230,7 @@ export function searchView(page, query, columns, go, options) {
             </label>`
       }
       <button class="send">Apply</button>
+      <button type="button" class="plain" @click=${() => page.dialog("Another field", otherField)}>Another field</button>
     </form>`;
   };
 
@@ -228,7 +251,7 @@ export function searchView(page, query, columns, go, options) {
       ${stored(words, 80)}${icon("cross")}
     </button>`;
   });
-  const sums = fields.filter(({ kind }) => kind === "number").map(({ field }) => [field, labelOf(field)]);
+  const sums = () => fields.filter(({ kind }) => kind === "number").map(optionOf);
   const groups = fields
     .flatMap(({ field, kind }) =>
       kind === "date" ? ["day", "month", "year"].map((period) => `${field}:${period}`) : field,
@@ -247,7 +270,7 @@ export function searchView(page, query, columns, go, options) {
               ${hasTextFilter(query) ? checkbox("Ignore case", "nocase", query.nocase, () => go({ nocase: !query.nocase })) : nothing}
             </div>
             <div class="row">
-              ${choice("Add up", [["", "nothing"], ...sums], query.sum, (sum) => go({ sum }))}
+              ${choice("Add up", [["", "nothing"], ...sums()], query.sum, (sum) => go({ sum }))}
               ${options.groups ? choice("Group by", [["", "nothing"], ...groups], query.group, (group) => go({ group })) : nothing}
             </div>
           </div>`

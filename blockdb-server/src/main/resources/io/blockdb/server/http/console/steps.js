@@ -12,7 +12,7 @@ const TONES = { added: "", changed: "warn", deleted: "bad", expired: "", erased:
  * @param {import("./change-list.js").Step} step
  * @param {boolean} repeats whether the step before it shows the whole value
  */
-function valuesOf({ kind, entry, replaced }, repeats) {
+function valuesOf({ kind, sequence, entry, replaced }, repeats) {
   const soft = (/** @type {string} */ text) => html`<p class="soft">${text}</p>`;
   /** @type {(one: typeof entry, which: string) => unknown} */
   const whole = (one, which) =>
@@ -27,7 +27,10 @@ function valuesOf({ kind, entry, replaced }, repeats) {
   if (kind === "added") {
     return whole(entry, "The value");
   }
-  return kind === "erased" || repeats ? nothing : whole(replaced, "The last value");
+  if (kind === "erased") {
+    return soft(`Only the value of entry ${sequence}. Auditors find the reason in the record’s history.`);
+  }
+  return repeats ? nothing : whole(replaced, "The last value");
 }
 
 /**

@@ -95,7 +95,7 @@ test("an auditor finds what Ann has changed in a week, and what was booked into 
   await page.getByLabel("Any field contains").fill("inv-2185");
   await page.keyboard.press("Enter");
   await settled(page);
-  assert.equal(await page.locator(":focus").getAttribute("name"), '{"amount":1,"amount":9}');
+  assert.equal(await page.locator(":focus").getAttribute("name"), "text");
   assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
   assert.match(await textOf(page), /P-1902.*4900\.00/);
   assert.doesNotMatch(await textOf(page), /12480/);
@@ -122,7 +122,11 @@ test("sums and files cover the rows beyond the page, as on the command line", as
   const server = await sharded;
   const table = "fees";
   await server.admin.createTable(table, { policy: "versioned", erasable: true });
-  const values = [...Array(26).fill('{"amount":0.25,"to":{"name":"=Zoë"},"tags":["a",1],"zip":"007"}'), "text", "gone"];
+  const values = [
+    ...Array(26).fill('{"amount":0.25,"to":{"name":"=Zoë"},"tags":["a",1],"zip":"007"}'),
+    '{"amount":1,"amount":9}',
+    "gone",
+  ];
   await server.admin.batch(values.map((value, i) => ({ type: "put", table, key: `k${10 + i}`, value })));
   await server.admin.request("erase", { body: { table, key: "k37", reason: "asked", wait_ms: 0 } });
   const diff = ["--url", server.url, "diff", "--table", table, "--for-spreadsheet", "--fields", "*"];

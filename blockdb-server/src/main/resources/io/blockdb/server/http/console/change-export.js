@@ -7,6 +7,7 @@ import { formatDecimal, parseDecimal, plus } from "./client/find/values.js";
 import { search } from "./client/index.js";
 import { reportGaps } from "./client/reads.js";
 import { parseAuthor } from "./client/verifier/author.js";
+import { base64 } from "./client/verifier/bytes.js";
 import { csvOf } from "./csv.js";
 import { labelOf } from "./fields.js";
 import { BYTES_MAX, EXPORTED_MAX } from "./listing.js";
@@ -74,8 +75,9 @@ export async function fetchAllChanges(page, route, question, begun) {
       for (const entry of SIDES.flatMap((side) => change[side] ?? [])) {
         if (entry.state === "withheld" && page.user.reads(change.table)) {
           const query = { sequence: entry.sequence, ledger: change.ledger };
-          const receipt = new Fields(await page.db.request("ledger/receipt", { query, signal: page.signal }));
-          Object.assign(entry, receipt.has("value") && { value: receipt.bytes("value"), state: "present" });
+          /** @type {{value?: string}} */
+          const { value } = await page.db.request("ledger/receipt", { query, signal: page.signal });
+          Object.assign(entry, value && { value: base64(value, "a value"), state: "present" });
         }
         bytes += entry.value?.length ?? 0;
       }

@@ -1,6 +1,5 @@
 package io.blockdb.raft;
 
-import java.util.concurrent.locks.LockSupport;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Operation;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
@@ -87,7 +87,9 @@ final class MemberKeys {
     /** A new member serves before its key is introduced. The wait has a limit, because two such members ask each other. */
     void awaitSettled() {
         long begin = System.nanoTime();
-        while (!settled && System.nanoTime() - begin < SETTLE_NANOS && !Thread.currentThread().isInterrupted()) {
+        while (!settled
+                && System.nanoTime() - begin < SETTLE_NANOS
+                && !Thread.currentThread().isInterrupted()) {
             LockSupport.parkNanos(POLL_NANOS);
         }
     }

@@ -106,8 +106,8 @@ public final class RaftMember implements AutoCloseable {
                 this::openDatabase);
         this.keys = new MemberKeys(
                 group, channels, peerDirectory, this::openDatabase, KeyFiles.in(config.directory(), options));
-        this.proposer =
-                new Proposer(group, channels, this::submit, this::writeRefusal, gate, divergenceDetector, keys, threads);
+        this.proposer = new Proposer(
+                group, channels, this::submit, this::writeRefusal, gate, divergenceDetector, keys, threads);
         this.reads =
                 new LinearizableReads(group, channels, proposer, config.times().election());
         this.membership = new Membership(

@@ -312,7 +312,7 @@ class RemoteParityTest {
         same("table", "alter", "people", "--erasable", "on").done();
         same("table", "alter", "none", "--erasable", "on");
         // The idempotency key of a versioned write to a server is an additional entry of the ledger.
-        besides = text -> text.replaceAll("(sequence(_number\":|s? )|\t|,|^)\\d+", "$1#");
+        besides = text -> text.replaceAll("(sequence((_number)?\":|s? )|\t|,|^)\\d+", "$1#");
         same("put", "ada", "1", "-t", "people").done();
         same("put", "ada", "2", "-t", "people", "--ttl", "1h").done();
         same("get", "ada", "-t", "people", "--output", "json").done();

@@ -90,10 +90,11 @@ describe("input", { timeout: 120_000 }, () => {
 
       const authors = (await all(db.history(key, { table }))).map(({ author = "" }) => parseAuthor(author));
       assert.deepEqual(authors, Array(4).fill({ principal: "", ...ann }));
-      for (const [author, keys] of Object.entries({ ann: "k", "/ann#INV/17#2": "k", [ID]: "", [`/${ID}`]: "other" })) {
+      for (const [author, keys] of Object.entries({ ann: "k", "/ann#INV/17#2": "k", [`/${ID}`]: "other" })) {
         const changes = await all(db.diff({ table, prefix, author, verify }));
         assert.equal(changes.map((change) => Buffer.from(change.key).toString().slice(prefix.length)).join(), keys);
       }
+      await assert.rejects(all(db.diff({ table, prefix, author: ID, verify })), /For the end user, ask for/);
     }
     for (const principal of ["", "ada", ID, "billing/ann", "/usr/bin/app", "/", "/ann#", `${ID.toUpperCase()}/ann`]) {
       assert.deepEqual(parseAuthor(principal), { principal });

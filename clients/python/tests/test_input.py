@@ -86,8 +86,10 @@ def test_every_write_can_name_an_end_user(db: Client, name: str, verify: bool) -
     db.erase("k", table=table, sequence=commit.sequence, reason="asked", on_behalf_of="officer")
 
     assert [Author.parse(entry.author) for entry in db.history("k", table=table)] == [Author("", **ann)] * 4
-    for wanted, keys in [("ann", b"k"), ("/ann#INV/17#2", b"k"), ("officer", b"k"), (ID, b""), (f"/{ID}", b"other")]:
+    for wanted, keys in [("ann", b"k"), ("/ann#INV/17#2", b"k"), ("officer", b"k"), (f"/{ID}", b"other")]:
         assert b"".join(change.key for change in db.diff(table=table, author=wanted, verify=verify)) == keys
+    with pytest.raises(blockdb.RefusedError, match=f"ask for '/{ID}'"):
+        list(db.diff(table=table, author=ID, verify=verify))
     with pytest.raises(blockdb.RefusedError, match="needs an end user"):
         db.put("k", "4", table=table, reference="T-17")
 

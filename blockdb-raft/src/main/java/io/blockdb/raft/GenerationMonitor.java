@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.MemberList;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * Exchanges reports with other servers of this ledger, and carries out what the {@link GenerationArbiter} decides. It also keeps
  * the {@link MemberList} current. Shard 0 stands for the whole server.
  *
- * <p>Threading: any thread. Only {@link #tick}, {@link #watch} and {@link #close} write files.
+ * <p>Threading: any thread. Only {@link #tick}, {@link #watch}, {@link #recordMembers} and {@link #close} write files.
  */
 final class GenerationMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(GenerationMonitor.class);
@@ -68,9 +69,11 @@ final class GenerationMonitor {
     private volatile GenerationFile stored = new GenerationFile(-1, List.of());
     private final AtomicLong ticks = new AtomicLong();
 
+    @GuardedBy("storing")
+    private @Nullable MemberList listed;
+
     // Only tick uses these.
     private final Set<Integer> compared = new HashSet<>();
-    private @Nullable MemberList listed;
     private @Nullable Rival enforced;
 
     private record Contact(long generation, String address, long clockOffsetMillis, long nanos) {}
@@ -269,7 +272,9 @@ final class GenerationMonitor {
         }
         store();
         enforce(obstacle());
-        listMembers();
+        if (first().joiner().isReady()) {
+            listMembers();
+        }
         return StepResult.DONE;
     }
 
@@ -342,16 +347,29 @@ final class GenerationMonitor {
         }
     }
 
+    /**
+     * Called before this server serves. If it were killed without the list and then recovered, it would never call the other
+     * members. A full disk must not keep it from serving reads, so the duty tries again and reports that.
+     */
+    void recordMembers() {
+        try {
+            listMembers();
+        } catch (IOException e) {
+            LOG.debug("the members are recorded later", e);
+        }
+    }
+
     private void listMembers() throws IOException {
-        MemberList now = new MemberList(
-                ledgerId(),
-                first().group().peers().stream()
-                        .map(RaftPeer::getAddress)
-                        .sorted()
-                        .toList());
-        if (first().joiner().isReady() && !now.addresses().isEmpty() && !now.equals(listed)) {
-            now.write(new DiskFileSystem(), host.config.directory());
-            listed = now;
+        synchronized (storing) {
+            List<String> addresses = first().group().peers().stream()
+                    .map(RaftPeer::getAddress)
+                    .sorted()
+                    .toList();
+            MemberList now = new MemberList(ledgerId(), addresses);
+            if (!addresses.isEmpty() && !now.equals(listed)) {
+                now.write(new DiskFileSystem(), host.config.directory());
+                listed = now;
+            }
         }
     }
 }

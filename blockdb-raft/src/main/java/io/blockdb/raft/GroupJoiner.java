@@ -247,6 +247,7 @@ final class GroupJoiner {
         host.copiesOf(shard).deleteLogs();
         if (shard == 0) {
             host.incarnation().endRecovery();
+            host.generations.recordMembers();
         }
         invitation = null;
         leaderSeen = System.nanoTime();

@@ -195,4 +195,14 @@ class RecoveryTest {
         }
         throw new AssertionError("no file in " + directory + " has '" + text + "'");
     }
+
+    /** A recovery finds the former cluster by this list, and the server may be killed at any moment. */
+    @Test
+    void aServerRecordsTheMembersBeforeItServes() throws IOException {
+        try (Members members = new Members(root, "a")) {
+            members.startAll();
+
+            assertEquals(List.of(members.address("a")), FormerCluster.addresses(members.directory("a")));
+        }
+    }
 }

@@ -62,6 +62,7 @@ class ArchitectureTest {
             "unready",
             "stats",
             "cluster",
+            "clock",
             "nodeId",
             "leaderId",
             "otherLeader",

@@ -54,8 +54,9 @@ public record Clocks(long time, long machine, long newestBlock) {
         if (newestBlock - time > DIFFERENCE_MICROS_MAX) {
             return "The clock is slow, or it was ahead when the newest block was written: " + difference()
                     + ". New blocks get the newest block's time until the clock has passed it. Until then their values do"
-                    + " not age for --erase-after and --keep, and the forecast of disk use and the age of a shard's open"
-                    + " parts stand still. If the clock is slow, set it and restart; if it is right, see docs/clocks.md.";
+                    + " not age for --erase-after and --keep, and a new lifetime begins only then: give a time of expiry"
+                    + " instead. The forecast of disk use and the age of a shard's open parts stand still. If the clock is"
+                    + " slow, set it and restart; if it is right, see docs/clocks.md.";
         }
         return null;
     }

@@ -16,7 +16,6 @@ import io.blockdb.service.StoreScan;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -118,12 +117,13 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
         try {
             GuardedStore store = session.client().store();
             Moment moment = Task.await(store.read(ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0)));
+            long nowMicros = session.services().node().clock().millis() * 1_000;
             List<Moment.Table> tables = moment.tables(true);
             for (int number = 0; number < RedisTables.COUNT; number++) {
                 for (Moment.Table table : tables) {
                     TableSize size = table.size();
                     if (size != null && table.info().name().equals(RedisTables.of(number))) {
-                        text.append(database(number, moment, size, store.expiryAfter(Duration.ZERO)));
+                        text.append(database(number, moment, size, nowMicros));
                     }
                 }
             }

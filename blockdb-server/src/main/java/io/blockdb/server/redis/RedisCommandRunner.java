@@ -12,7 +12,6 @@ import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.Iterator;
@@ -95,8 +94,9 @@ final class RedisCommandRunner {
                 client.store());
     }
 
-    private long millis() throws IOException {
-        return client.store().expiryAfter(Duration.ZERO) / 1_000;
+    /** The clock decides what has expired. The newest block may be days ahead of it. */
+    private long millis() {
+        return services.node().clock().millis();
     }
 
     /** Runs commands. The future completes when their reply is complete. If it fails, the caller drops the reply. */

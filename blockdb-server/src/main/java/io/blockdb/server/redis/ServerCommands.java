@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.blockdb.server.config.Peer;
 import java.io.IOException;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -152,9 +152,9 @@ final class ServerCommands {
     }
 
     /** The clock that decides when keys expire. */
-    private static void time(RedisSession session, RedisRequest request, RedisReply reply) throws IOException {
-        long micros = session.client().store().expiryAfter(Duration.ZERO);
-        reply.array(2).bulk(Long.toString(micros / 1_000_000)).bulk(Long.toString(micros % 1_000_000));
+    private static void time(RedisSession session, RedisRequest request, RedisReply reply) {
+        Instant now = session.services().node().clock().instant();
+        reply.array(2).bulk(Long.toString(now.getEpochSecond())).bulk(Long.toString(now.getNano() / 1_000));
     }
 
     private void join(RedisSession session, RedisRequest request, RedisReply reply) throws IOException {

@@ -111,6 +111,7 @@ class OneHistoryTest {
 
     private void rejoin(String name) throws IOException {
         members.stop(name);
+        Files.writeString(members.directory(name).resolve("admin.token"), "a file of the operator");
         MemberFiles.giveUpHistory(members.directory(name));
         members.start(name);
     }

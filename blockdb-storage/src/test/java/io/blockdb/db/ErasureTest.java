@@ -441,4 +441,16 @@ class ErasureTest {
             assertTrue(files.exists(QUARANTINE.resolve("repair-1/report.txt")));
         }
     }
+
+    @Test
+    void aShardListsItsCopyInAnAbandonedHistory() throws IOException {
+        Path abandoned = QUARANTINE.resolve("history-1/shards/1/ledger/0000000001.seg");
+        files.setContent(abandoned, new byte[9]);
+        files.setContent(QUARANTINE.resolve("history-1/shards/2/ledger/0000000001.seg"), new byte[9]);
+        try (BlockDb shard = BlockDb.open(Workload.ROOT.resolve("shards/1"), options)) {
+            Commit put = shard.put(bytes("ada"), value(20));
+
+            assertEquals(List.of(abandoned), shard.copiesOf(put.sequence()).quarantined());
+        }
+    }
 }

@@ -140,6 +140,8 @@ final class ClusterRecoverCommand extends BaseCommand {
         out().line("has it in its ledger or its Raft log. Nothing is lost if a majority takes part.");
         out().line("With shards, the server that forms the cluster lists each transaction that has");
         out().line("lost a part, in its log and in raft/LOST_TRANSACTIONS.");
+        out().line("Check auth.enabled and the other settings for access on each server. Stricter");
+        out().line("settings of the lost members no longer protect the new cluster.");
     }
 
     private String next() {

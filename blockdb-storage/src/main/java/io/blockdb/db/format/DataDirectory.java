@@ -222,6 +222,9 @@ public final class DataDirectory implements Closeable {
         if (remembersLedger(fileSystem, root)) {
             return true;
         }
+        if (names.contains(LOCK) && fileSystem.exists(root.resolve(MEMBER_MARK))) {
+            return false; // A member has given up its history. The operator's own files may stay.
+        }
         List<String> foreign = new ArrayList<>(names);
         foreign.removeAll(OURS);
         if (foreign.isEmpty() && !names.contains(LOCK)) {

@@ -241,12 +241,29 @@ public final class ErasureOperations {
         if (fileSystem.exists(directory.quarantine())) {
             find(directory.quarantine(), found);
         }
+        findInAbandonedHistories(found);
         for (String name : fileSystem.list(directory.ledger())) {
             if (LEFT_OVER.matcher(name).matches()) {
                 found.add(directory.ledger().resolve(name));
             }
         }
         return List.copyOf(found);
+    }
+
+    /** A member that gives up its history moves all shards into the quarantine of shard 0. */
+    private void findInAbandonedHistories(List<Path> found) throws IOException {
+        Path own = directory.root().toAbsolutePath().normalize();
+        Path shards = own.getParent();
+        if (shards == null || !shards.endsWith("shards")) {
+            return;
+        }
+        Path quarantine = shards.resolveSibling("quarantine");
+        for (String history : fileSystem.exists(quarantine) ? fileSystem.list(quarantine) : List.<String>of()) {
+            Path copy = quarantine.resolve(history).resolve("shards").resolve(own.getFileName());
+            if (history.startsWith("history-") && fileSystem.exists(copy)) {
+                find(copy, found);
+            }
+        }
     }
 
     private void find(Path parent, List<Path> found) throws IOException {

@@ -227,6 +227,28 @@ class FollowRowsTest extends FollowFixture {
     }
 
     @Test
+    void waitingTransactionsKeepTheirOrderAndUsers() throws Exception {
+        sync("t");
+        query("""
+                DO $$BEGIN FOR i IN 1..60 LOOP
+                    PERFORM pg_logical_emit_message(true, 'blockdb', json_build_object('user', i)::text);
+                    IF i % 3 = 1 THEN DELETE FROM t WHERE id = 1;
+                    ELSE INSERT INTO t VALUES (1, i) ON CONFLICT (id) DO UPDATE SET v = i; END IF;
+                    IF i = 40 THEN INSERT INTO t VALUES (4, 'new'); END IF;
+                    COMMIT;
+                END LOOP; END$$""");
+        client.put(Key.of("public.t", "4"), "in the way");
+        sync("t");
+        List<String> values = history(client, "public.t", "1");
+        List<String> lines = cli.run("history", "1", "-t", "public.t").out().lines().filter(line -> line.matches(".*/\\d+\\s.*")).toList();
+        assertEquals(61, values.size());
+        for (int i = 1; i <= 60; i++) {
+            assertEquals(i % 3 == 1 ? "DELETED" : "{\"id\":1,\"v\":\"" + i + "\"}", values.get(i));
+            has("/" + i, lines.get(i - 1));
+        }
+    }
+
+    @Test
     void anOutboxKeepsEachInsert() throws Exception {
         says(0, "Recorded 3", follow("--once --events t"));
         query("INSERT INTO t VALUES (4, 'sent'); DELETE FROM t WHERE id = 4; TRUNCATE t");

@@ -74,7 +74,7 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
                 if (!snapshot.lock(tables)) {
                     return null;
                 }
-                LedgerOverlay overlay = new LedgerOverlay(moment, progress);
+                LedgerOverlay overlay = new LedgerOverlay(server, moment);
                 TransactionAssembler assembler =
                         new TransactionAssembler(source, tables, overlay, position, slotLsn, snapshot.lsn());
                 try (ChangeStream stream = new ChangeStream(replication, slot, source.name())) {

@@ -19,7 +19,8 @@ record FollowRemoval(Source source, RemoteDatabase server, FollowProgress progre
         String slot = source.name().inSource();
         progress.await(source::tryLock, true, "the follower '" + source.name().text() + "' is running");
         progress.awaitSlot(source, true);
-        try (LedgerWriter writer = new LedgerWriter(server, source.name(), progress)) {
+        try {
+LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
             if (!writer.hasPosition() && source.slot() != null) {
                 throw wouldLose("this ledger has never read the slot " + slot);
             }

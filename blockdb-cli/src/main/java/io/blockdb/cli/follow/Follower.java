@@ -60,10 +60,8 @@ final class Follower {
                         once,
                         "another follower has the name '" + source.name().text() + "'");
                 progress.watchSlot(source);
-                try (LedgerWriter writer = new LedgerWriter(server, source.name(), progress)) {
-                    follow(source, writer);
-                    return;
-                }
+follow(source, new LedgerWriter(server, source.name(), progress));
+return;
             } catch (SQLException e) {
                 // After a failure of slot, publication or table, the next set-up names the cause.
                 boolean passing = SqlSession.isTransient(e)

@@ -1,5 +1,7 @@
 package io.blockdb.cli.follow;
 
+import io.blockdb.cli.remote.RemoteDatabase;
+import java.util.function.Function;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.Write;
 import io.blockdb.service.Moment;
@@ -21,13 +23,13 @@ final class LedgerOverlay implements RowStore {
     private static final int BYTES_OF_OBJECTS = 64;
 
     private final Moment moment;
-    private final FollowProgress progress;
+    private final RemoteDatabase server;
     private final Map<TableName, NavigableMap<byte[], StoredRow>> tables = new HashMap<>();
     private long bytes;
     private long changes;
 
-    LedgerOverlay(Moment moment, FollowProgress progress) {
-        this.progress = progress;
+    LedgerOverlay(RemoteDatabase server, Moment moment) {
+        this.server = server;
         this.moment = moment;
     }
 
@@ -43,10 +45,10 @@ final class LedgerOverlay implements RowStore {
                     + " of changes. Let the follower catch up");
         }
         List<Write> writes = new ArrayList<>();
+        Map<RowKey, StoredRow> below = StoredRow.readAll(server, moment.cut(), part.keysToRead().filter(key -> !changed(key.table()).containsKey(key.bytes())));
+        Function<RowKey, StoredRow> known = key -> changed(key.table()).getOrDefault(key.bytes(), below.getOrDefault(key, StoredRow.ABSENT));
         for (RowWrite row : part.rows()) {
-            progress.showBacklog(changes + writes.size());
-            StoredRow stored = get(row.key());
-            Write write = row.resolve(stored, row.origin().equals(row.key()) ? stored : get(row.origin()), new Notes());
+            Write write = row.resolve(known.apply(row.key()), known.apply(row.origin()), new Notes());
             if (write != null) {
                 writes.add(write);
             }
@@ -64,7 +66,7 @@ final class LedgerOverlay implements RowStore {
         StoredRow row = changed(key.table()).get(key.bytes());
         return row != null
                 ? row
-                : StoredRow.readQuickly(moment, key, moment.cut().hasShards());
+                : StoredRow.read(moment, key);
     }
 
     @Override

@@ -1,5 +1,10 @@
 package io.blockdb.cli.follow;
 
+import java.util.stream.Stream;
+import java.util.function.Function;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import io.blockdb.client.wire.BulkCalls;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Author;
@@ -32,13 +37,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Packs parts into batches, and writes each exactly once. A batch depends on the position before it, and on each record
  * that it replaces. So neither a repeated request nor a second follower can write twice, and no erasure is overlooked.
+ * Batches that wait go in one request, as a chain, and share their syncs.
  *
  * <p>Threading: one thread at a time.
  */
-final class LedgerWriter implements RowStore, AutoCloseable {
+final class LedgerWriter implements RowStore {
 
-    private static final int READERS = 4;
+    private static final int CHAIN_MAX = 256;
     private static final int CACHE_WEIGHT_MAX = 8 << 20;
+    private static final int QUEUE_WEIGHT_MAX = Part.WEIGHT_MAX / 4;
     private static final int ATTEMPTS = 5;
 
     private final RemoteDatabase server;
@@ -46,10 +53,9 @@ final class LedgerWriter implements RowStore, AutoCloseable {
     private final FollowProgress progress;
     private final RowKey positionKey;
     private final boolean sharded;
-    private final ExecutorService readers = Executors.newFixedThreadPool(READERS);
 
     /** What the ledger probably has, without values. A wrong guess fails a condition. */
-    private final Map<RowKey, CompletableFuture<StoredRow>> cache = new HashMap<>();
+    private final Map<RowKey, StoredRow> cache = new HashMap<>();
 
     private final List<Batch> queue = new ArrayList<>();
     private final Set<RowKey> queuedKeys = new HashSet<>();
@@ -59,11 +65,18 @@ final class LedgerWriter implements RowStore, AutoCloseable {
     private String principal = "";
     private @Nullable Position position;
 
+    /** How many batches the next request has. Other writers end a chain early, and its rest was then sent in vain. */
+    private int chainLength = 2;
+
     /** Parts that have one author, and no key twice. */
     private static final class Batch {
         final List<Part> parts = new ArrayList<>();
         final Set<RowKey> keys = new HashSet<>();
         int weight;
+
+        Part last() {
+            return parts.get(parts.size() - 1);
+        }
 
         boolean takes(Part part, int more) {
             return parts.get(0).author().equals(part.author())
@@ -121,22 +134,20 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         batch.weight += weight;
         for (RowWrite row : part.rows()) {
             batch.keys.add(row.key());
-            queuedKeys.add(row.key());
             cacheWeight += row.key().weight();
-            if (row.mode() == RowWrite.Mode.INSERT || row.mode() == RowWrite.Mode.EVENT) {
+            if (queuedKeys.add(row.key()) && (row.mode() == RowWrite.Mode.INSERT || row.mode() == RowWrite.Mode.EVENT)) {
                 expect(row.key(), StoredRow.ABSENT);
             }
-            cache.computeIfAbsent(row.key(), this::fetch);
         }
         queueWeight += weight;
-        if (queueWeight > Part.WEIGHT_MAX / 4) {
+        if (queueWeight > QUEUE_WEIGHT_MAX) {
             flush();
         }
     }
 
     @Override
     public void expect(RowKey key, StoredRow stored) {
-        cache.putIfAbsent(key, CompletableFuture.completedFuture(stored.withoutValue()));
+        cache.putIfAbsent(key, stored.withoutValue());
     }
 
     @Override
@@ -151,7 +162,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
             // What another principal has written must not become part of a row.
             stored = stored.withoutValue();
         }
-        cache.put(key, CompletableFuture.completedFuture(stored.withoutValue()));
+        cache.put(key, stored.withoutValue());
         return stored;
     }
 
@@ -176,7 +187,10 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         flush();
         if (!next.equals(position)) {
             try {
-                send(next, Author.NONE, List.of());
+                List<Write> writes = new ArrayList<>(List.of(put(name.position(), Position.KEY, next.toJson(), sequence)));
+addState(writes, position, next);
+sequence = server.execute(IdempotentWriter.call(writes, Author.NONE, true)).commit().sequence();
+position = next;
             } catch (RefusedException e) {
                 throw new OvertakenException(requireConflict(e));
             }
@@ -208,10 +222,10 @@ final class LedgerWriter implements RowStore, AutoCloseable {
     }
 
     void flush() throws IOException {
-        for (Batch batch : queue) {
-            write(batch);
+        load(queue);
+        while (!queue.isEmpty()) {
+            write(nextChain());
         }
-        queue.clear();
         queuedKeys.clear();
         queueWeight = 0;
         if (cacheWeight > CACHE_WEIGHT_MAX) {
@@ -220,10 +234,30 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         }
     }
 
-    private void write(Batch batch) throws IOException {
+    private void load(List<Batch> batches) throws IOException {
+        Stream<RowKey> keys = batches.stream().flatMap(batch -> batch.parts.stream()).flatMap(Part::keysToRead);
+        cache.putAll(StoredRow.readAll(server, null, keys.filter(key -> !cache.containsKey(key))));
+    }
+
+    /** The first batches of the queue, as many as fit into a request. */
+    private List<Batch> nextChain() {
+        int length = 0;
+        for (int writes = 0, weight = 0; !sharded && length < Math.min(chainLength, queue.size()); length++) {
+            Batch batch = queue.get(length);
+            writes += batch.keys.size() + batch.parts.size() + 2;
+            weight += batch.weight;
+            if (writes > Part.ROWS_MAX || weight > Part.WEIGHT_MAX) {
+                break;
+            }
+        }
+        return List.copyOf(queue.subList(0, Math.max(1, length)));
+    }
+
+    /** Writes at least the first batch, and takes what is written from the queue. */
+    private void write(List<Batch> chain) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
-                attempt(batch);
+                attempt(chain);
                 return;
             } catch (RefusedException e) {
                 RefusedException conflict = requireConflict(e);
@@ -231,7 +265,7 @@ final class LedgerWriter implements RowStore, AutoCloseable {
                         || StoredRow.read(server.now(), positionKey).sequence() != sequence) {
                     throw new OvertakenException(conflict);
                 }
-                batch.keys.forEach(cache::remove);
+chain.forEach(batch -> batch.keys.forEach(cache::remove));
             }
         }
     }
@@ -244,54 +278,88 @@ final class LedgerWriter implements RowStore, AutoCloseable {
         return refusal;
     }
 
-    private void attempt(Batch batch) throws IOException {
-        for (RowKey key : batch.keys) {
-            cache.computeIfAbsent(key, this::fetch);
+    private void attempt(List<Batch> chain) throws IOException {
+        load(chain);
+        Map<RowKey, StoredRow> pending = new HashMap<>();
+        List<BulkCalls.Batch> requests = new ArrayList<>();
+        Position before = position;
+        for (Batch batch : chain) {
+            requests.add(resolve(batch, before, requests.isEmpty() ? sequence : null, pending));
+            before = batch.last().position();
         }
-        List<Write> writes = new ArrayList<>();
-        List<Write> records = new ArrayList<>();
-        for (Part part : batch.parts) {
-            Notes notes = part.notes().copy();
-            List<RowKey> written = new ArrayList<>();
-            for (RowWrite row : part.rows()) {
-                Write write = row.resolve(known(row.key()), known(row.origin()), notes);
-                if (write != null) {
-                    writes.add(write);
-                    written.add(row.key());
-                }
-            }
-            records.add(put(name.transactions(), part.key(), part.toJson(written, notes), null));
-            progress.warnOf(notes);
+        List<Long> sequences = send(requests);
+        chainLength = sequences.size() < chain.size() ? sequences.size() + 1 : Math.min(CHAIN_MAX, chainLength + chain.size());
+        queue.subList(0, sequences.size()).clear();
+        for (int i = 0; i < sequences.size(); i++) {
+            sequence = sequences.get(i);
+            position = chain.get(i).last().position();
+            remember(chain.get(i), requests.get(i).writes());
         }
-        int rows = writes.size();
-        writes.addAll(records);
-        Part last = batch.parts.get(batch.parts.size() - 1);
-        boolean oneLedger = send(last.position(), last.author(), writes).transaction() == null;
-        batch.keys.forEach(cache::remove);
-        for (int i = 0; oneLedger && !last.kind().equals(Part.COPY) && i < rows; i++) {
-            Write write = writes.get(i);
-            expect(new RowKey(write.table(), write.key()), StoredRow.of(sequence + 1 + i, write.value()));
-        }
-        progress.wrote(rows);
     }
 
-    /** The position comes first, because with shards only the first key's sequence is reported. */
-    private WriteResult send(Position next, Author author, List<Write> writes) throws IOException {
-        List<Write> all = new ArrayList<>(writes.size() + 2);
-        all.add(put(name.position(), Position.KEY, next.toJson(), sequence));
-        all.addAll(writes);
-        if (position == null || !next.state().equals(position.state())) {
-            all.add(put(name.position(), Position.STATE_KEY, next.state().toJson(), null));
+    /**
+     * The position comes first, because with shards only the first key's sequence is reported. The records of the parts
+     * come last, because a chain needs a unique key there.
+     *
+     * @param pending what the request writes before this batch; gets the rows of this one
+     */
+    private BulkCalls.Batch resolve(Batch batch, @Nullable Position before, @Nullable Long expected, Map<RowKey, StoredRow> pending) {
+        Position next = batch.last().position();
+        List<Write> writes = new ArrayList<>(List.of(put(name.position(), Position.KEY, next.toJson(), expected)));
+        List<Write> records = new ArrayList<>();
+        Function<RowKey, StoredRow> known = key -> pending.getOrDefault(key, Objects.requireNonNull(cache.get(key)));
+        for (Part part : batch.parts) {
+            Notes notes = part.notes().copy();
+            Map<RowKey, StoredRow> written = new LinkedHashMap<>();
+            for (RowWrite row : part.rows()) {
+                Write write = row.resolve(known.apply(row.key()), known.apply(row.origin()), notes);
+                if (write != null) {
+                    writes.add(write);
+                    written.put(row.key(), StoredRow.of(StoredRow.PENDING, write.value()));
+                }
+            }
+            pending.putAll(written);
+            records.add(put(name.transactions(), part.key(), part.toJson(written.keySet(), notes), null));
+            progress.warnOf(notes);
         }
-        WriteResult result;
+        addState(writes, before, next);
+        writes.addAll(records);
+        return new BulkCalls.Batch(writes, batch.last().author());
+    }
+
+    private void addState(List<Write> writes, @Nullable Position before, Position next) {
+        if (before == null || !next.state().equals(before.state())) {
+            writes.add(put(name.position(), Position.STATE_KEY, next.state().toJson(), null));
+        }
+    }
+
+    /** Returns the first sequence of each batch that was written. */
+    private List<Long> send(List<BulkCalls.Batch> chain) throws IOException {
+        BulkCalls.Batch first = chain.get(0);
         try {
-            result = server.execute(IdempotentWriter.call(all, author, true));
+            Optional<List<Long>> written = chain.size() > 1 ? server.execute(BulkCalls.batches(chain)) : Optional.empty();
+            return written.isPresent()
+                    ? written.get()
+                    : List.of(server.execute(IdempotentWriter.call(first.writes(), first.onBehalfOf(), true)).commit().sequence());
         } catch (RefusedException e) {
-            throw explained(e, all);
+            throw explained(e, first.writes());
         }
-        sequence = result.commit().sequence();
-        position = next;
-        return result;
+    }
+
+    /** Caches the rows of the batch that was written last. */
+    private void remember(Batch batch, List<Write> writes) {
+        batch.keys.forEach(cache::remove);
+        int rows = 0;
+        for (Write write : writes) {
+            RowKey key = new RowKey(write.table(), write.key());
+            if (batch.keys.contains(key)) {
+                rows++;
+                if (!sharded && !batch.last().kind().equals(Part.COPY)) {
+                    expect(key, StoredRow.of(sequence + rows, write.value()));
+                }
+            }
+        }
+        progress.wrote(rows);
     }
 
     /** The log keeps a refused row, so correcting it in PostgreSQL does not help. */
@@ -314,28 +382,5 @@ final class LedgerWriter implements RowStore, AutoCloseable {
 
     private static Write put(TableName table, String key, byte[] value, @Nullable Long expected) {
         return new Write(table, key.getBytes(UTF_8), value, 0, 0, expected);
-    }
-
-    private StoredRow known(RowKey key) throws IOException {
-        return Task.await(cache.computeIfAbsent(key, this::fetch));
-    }
-
-    private CompletableFuture<StoredRow> fetch(RowKey key) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        return StoredRow.readQuickly(server.now(), key, sharded).withoutValue();
-                    } catch (IOException e) {
-                        throw new CompletionException(e);
-                    }
-                },
-                readers);
-    }
-
-    @Override
-    public void close() {
-        // Interrupting a reader between two attempts would cancel the whole command.
-        cache.values().forEach(read -> read.cancel(false));
-        readers.shutdown();
     }
 }

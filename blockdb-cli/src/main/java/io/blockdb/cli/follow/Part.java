@@ -1,5 +1,6 @@
 package io.blockdb.cli.follow;
 
+import java.util.stream.Stream;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
@@ -55,6 +56,11 @@ record Part(
         return weight;
     }
 
+    /** The records that decide what is written. */
+    Stream<RowKey> keysToRead() {
+        return Stream.concat(rows.stream().map(RowWrite::key), rows.stream().map(RowWrite::origin));
+    }
+
     /** {@code EPOCH/LSN/PART} in fixed width, so that keys have the order of the log. */
     String key() {
         return padded(position.state().epoch(), 4) + "/"
@@ -66,7 +72,7 @@ record Part(
         return "0".repeat(Math.max(0, width - digits.length())) + digits;
     }
 
-    byte[] toJson(List<RowKey> written, Notes all) {
+    byte[] toJson(Set<RowKey> written, Notes all) {
         return JsonTree.write(json -> {
             json.writeStringField("kind", kind);
             for (Map.Entry<String, String> detail : new TreeMap<>(details).entrySet()) {

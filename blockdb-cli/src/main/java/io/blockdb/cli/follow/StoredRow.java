@@ -1,5 +1,17 @@
 package io.blockdb.cli.follow;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Task;
+import io.blockdb.client.wire.PagedQuery;
+import io.blockdb.client.wire.BulkCalls;
+import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.base.TableName;
+import io.blockdb.service.Cut;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.client.wire.Write;
@@ -25,6 +37,9 @@ record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
 
     static final StoredRow ABSENT = new StoredRow(Write.ABSENT, false, null);
 
+    /** Stands for the sequence of a record that the same request writes. The server adds the condition. */
+    static final long PENDING = -2;
+
     /** The value of an erased row under its new key. Without it, the next update would bring the row back. */
     static final byte[] WITHHELD = "{\"$withheld\":\"erased under an earlier key\"}".getBytes(UTF_8);
 
@@ -43,15 +58,32 @@ record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
         return entry == null ? ABSENT : of(entry.revision());
     }
 
-    /** For a get, the server parses the entry's whole block to find its author. A scan does not, but asks every shard. */
-    static StoredRow readQuickly(Moment moment, RowKey key, boolean sharded) throws IOException {
-        if (sharded) {
-            return read(moment, key);
+    /**
+     * Reads many records, without their values.
+     *
+     * @param at null for the present
+     */
+    static Map<RowKey, StoredRow> readAll(RemoteDatabase server, @Nullable Cut at, Stream<RowKey> keys) throws IOException {
+        Map<RowKey, StoredRow> rows = new HashMap<>();
+        for (List<RowKey> rest : keys.distinct().collect(Collectors.groupingBy(RowKey::table)).values()) {
+            TableName table = rest.get(0).table();
+            rest.forEach(key -> rows.put(key, ABSENT));
+            while (!rest.isEmpty()) {
+                List<byte[]> page = rest.stream().limit(PagedQuery.PAGE_MAX).map(RowKey::bytes).toList();
+                BulkCalls.Found found = server.execute(BulkCalls.lookup(table, page, at)).orElse(null);
+                if (found == null) {
+                    break;
+                }
+                found.entries().stream().map(Entry::revision).forEach(each -> rows.put(new RowKey(table, each.key()), of(each).withoutValue()));
+                rest = rest.subList(found.count(), rest.size());
+            }
+            // An older server reads one key at a time.
+            for (RowKey key : rest) {
+                Moment moment = Task.await(server.store().read(at == null ? ReadPoint.NOW : ReadPoint.NOW.cut(at)));
+                rows.put(key, read(moment, key).withoutValue());
+            }
         }
-        KeyRange range = KeyRange.between(key.bytes(), Arrays.copyOf(key.bytes(), key.bytes().length + 1));
-        try (ScanCursor found = moment.scan(StoreScan.of(key.table(), range, EntryDetail.VALUE))) {
-            return found.next() ? of(found.entry().revision()) : ABSENT;
-        }
+        return rows;
     }
 
     boolean exists() {

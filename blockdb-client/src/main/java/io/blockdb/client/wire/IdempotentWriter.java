@@ -69,7 +69,7 @@ public final class IdempotentWriter {
         return request.reading(done -> written(done, writes.size()));
     }
 
-    private static void batch(JsonGenerator json, List<Write> writes) throws IOException {
+    static void batch(JsonGenerator json, List<Write> writes) throws IOException {
         json.writeStringField("encoding", "base64");
         json.writeArrayFieldStart("operations");
         for (Write write : writes) {

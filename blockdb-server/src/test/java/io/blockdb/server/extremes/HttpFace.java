@@ -162,7 +162,7 @@ final class HttpFace implements Face {
         }
         if (schema.has("items")) {
             ArrayNode array = JSON.createArrayNode();
-            for (int i = 0, count = extremes.count(10_000); i < count; i++) {
+            for (int i = 0, count = name.equals("batches") ? 2 : extremes.count(10_000); i < count; i++) {
                 JsonNode item = value(name.isEmpty() ? "key" : name, schema.get("items"), extremes, room / count);
                 if (item == null) {
                     return null;

@@ -1,5 +1,8 @@
 package io.blockdb.server.http;
 
+import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
+import java.util.Collections;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -93,6 +96,58 @@ class ConditionalWritesTest {
         assertEquals("1", refused.field("operation"));
         status(404, server.get("/api/v1/get/new?table=t"));
         status(201, server.post("/api/v1/batch", other + sequence + "}]}"));
+    }
+
+    /** A batch that writes a number to {@code k}, and ends with a put of a key. */
+    private static String step(int number, String lastKey, String fields) {
+        return """
+                {"table":"t","on_behalf_of":"u%1$s","operations":[{"key":"k","value":"%1$s"%3$s},{"key":"%2$s","value":""}]}"""
+                .formatted(number, lastKey, fields);
+    }
+
+    private Answer chain(List<String> batches, String... headers) throws IOException {
+        return server.post("/api/v1/batches", "{\"batches\":" + batches + "}", headers);
+    }
+
+    private static List<?> list(Answer answer, String field) {
+        return JsonTree.array(JsonTree.object(JsonTree.parse(status(200, answer).body())).get(field));
+    }
+
+    @Test
+    void aChainEndsAtItsFirstRefusal() throws IOException {
+        String unrelated = "{\"operations\":[{\"table\":\"t\",\"key\":\"d\",\"value\":\"\"}]}";
+        List<String> batches = List.of(step(1, "a", ""), step(2, "b", ""), step(3, "c", ",\"if_absent\":true"), unrelated);
+        List<?> written = list(chain(batches), "sequence_numbers");
+        assertEquals(2, written.size());
+        assertEquals("/u2", server.get(GET).field("author"));
+        failed(409, "Conflict", written.get(1).toString(), chain(batches.subList(2, 4)));
+        status(400, chain(List.of(step(4, "c", ""), step(5, "c", ""))));
+        status(400, chain(List.of(unrelated), "Idempotency-Key: a"));
+        status(400, chain(List.of()));
+        status(413, chain(Collections.nCopies(10_001, unrelated)));
+        Answer found = server.post("/api/v1/lookup?table=t", "[\"a\",\"b\",\"c\",\"d\"]");
+        assertEquals(2, list(found, "entries").size());
+        assertEquals("4", found.field("count"));
+    }
+
+    /** The other writer's batches have the same length, so they push each put to the expected place of the next one. */
+    @Test
+    void anotherWriterLeavesNoHoleInAChain() throws Exception {
+        List<String> batches = IntStream.range(0, 200).mapToObj(n -> step(n, "s" + n, "")).toList();
+        FutureTask<Boolean> chained = new FutureTask<>(() -> {
+            for (int done = 0; done < batches.size(); ) {
+                done += list(chain(batches.subList(done, Math.min(done + 10, batches.size()))), "sequence_numbers").size();
+            }
+            return true;
+        });
+        new Thread(chained).start();
+        while (!chained.isDone()) {
+            status(201, server.post("/api/v1/batch", step(0, "y", "").replace("\"k\"", "\"x\"")));
+        }
+        assertTrue(chained.get());
+        assertEquals(
+                IntStream.range(0, batches.size()).mapToObj(Integer::toString).toList(),
+                list(server.get("/api/v1/history/k?table=t"), "revisions").stream().map(each -> JsonTree.object(each).get("value")).toList());
     }
 
     @Test

@@ -230,6 +230,34 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
         return new WriteRequest(operations, NameValidator.onBehalfOf(endUser, reference));
     }
 
+    /** Reads the body of batches. Together they have no more operations than one batch may have. */
+    public static List<WriteRequest> batches(byte[] body, ServerConfig config) {
+        return read(body, json -> {
+            List<WriteRequest> batches = new ArrayList<>();
+            int most = config.get(LimitSettings.BATCH_OPERATIONS);
+            expectObject(json, "the body");
+            for (int count = 0; json.nextToken() != JsonToken.END_OBJECT; ) {
+                if (!json.currentName().equals("batches")) {
+                    throw unknown("", json.currentName(), "batches");
+                } else if (json.nextToken() != JsonToken.START_ARRAY) {
+                    throw HttpProblem.invalid("batches must be an array");
+                }
+                while (json.nextToken() != JsonToken.END_ARRAY) {
+                    WriteRequest batch = operations(json, new Defaults(null, null), config);
+                    batches.add(batch);
+                    count += batch.operations().size();
+                    if (count > most) {
+                        throw new HttpProblem(HttpProblem.Kind.TOO_LARGE, "a request has at most " + most + " operations");
+                    }
+                }
+            }
+            if (batches.isEmpty()) {
+                throw HttpProblem.invalid("the field 'batches' is missing or empty");
+            }
+            return batches;
+        });
+    }
+
     private static Write withNumber(Fields fields, int number, ServerConfig config) {
         try {
             return fields.write(config);

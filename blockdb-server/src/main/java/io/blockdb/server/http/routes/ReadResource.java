@@ -1,5 +1,9 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.http.json.JsonBody;
+import io.blockdb.server.http.RequestBodyReader;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
@@ -25,7 +29,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Reads the value and the history of a key.
+ * Reads the value and the history of a key, and the values of many.
  *
  * <p>Threading: any thread.
  */
@@ -38,7 +42,8 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
                         RouteAccess.READ,
                         List.of(ContentNegotiation.JSON, ContentNegotiation.OCTETS),
                         targets.key(this::get)),
-                new Route(HandlerType.GET, "/api/v1/history/<key>", RouteAccess.READ, targets.key(this::history)));
+new Route(HandlerType.POST, "/api/v1/lookup", RouteAccess.READ, RequestBodyReader.first(reading.config(), targets.all(this::lookup))),
+ new Route(HandlerType.GET, "/api/v1/history/<key>", RouteAccess.READ, targets.key(this::history)));
     }
 
     private void get(Context ctx, LedgerTarget target) throws IOException {
@@ -74,6 +79,27 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
                 });
             }
         });
+    }
+
+    private void lookup(Context ctx, LedgerTarget target) throws IOException {
+        TableName table = HttpArguments.table(ctx);
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
+        ServerConfig config = reading.config();
+        List<byte[]> keys = JsonBody.listOf(RequestBodyReader.of(ctx), config.get(LimitSettings.BATCH_OPERATIONS)).stream()
+                .limit(config.get(LimitSettings.PAGE_ENTRIES))
+                .map(key -> NameValidator.checkedKey(encoding.decode("a key", key), "a key"))
+                .toList();
+        ReadPoint at = SnapshotRead.asked(ctx, target, false).only(table, keys);
+        reading.at(ctx, target, at, moment -> HttpReplies.large(ctx, json -> {
+            int count = 0;
+            json.writeArrayFieldStart("entries");
+            for (long bytes = 0; count < keys.size() && bytes < config.get(LimitSettings.PAGE_SIZE); count++) {
+                Entry entry = moment.get(table, keys.get(count), EntryDetail.VALUE);
+                bytes += entry == null ? 0 : EntryJson.listed(json, entry, encoding);
+            }
+            json.writeEndArray();
+            json.writeNumberField("count", count);
+        }));
     }
 
     private void history(Context ctx, LedgerTarget target) throws IOException {

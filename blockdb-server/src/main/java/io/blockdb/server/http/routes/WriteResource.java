@@ -155,7 +155,7 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
         return RequestBodyReader.cameLate(ctx) ? write.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS) : write;
     }
 
-    private static void add(Store store, WriteBatch batch, Write write) throws IOException {
+    static void add(Store store, WriteBatch batch, Write write) throws IOException {
         if (write.condition() instanceof Condition.Unchanged unchanged) {
             batch.expect(write.table(), write.key(), unchanged.sequence());
         } else if (write.condition() != null) {

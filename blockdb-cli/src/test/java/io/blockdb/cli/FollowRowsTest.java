@@ -248,6 +248,25 @@ class FollowRowsTest extends FollowFixture {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "ALTER TABLE t RENAME TO u",
+        "ALTER TABLE t RENAME TO u; CREATE TABLE t (LIKE u INCLUDING ALL)",
+        "CREATE TABLE u (LIKE t INCLUDING ALL) PARTITION BY LIST (id); ALTER TABLE u ATTACH PARTITION t DEFAULT"})
+    @Tag("full")
+    void aNewNameDoesNotBringAnErasedValueBack(String change) throws Exception {
+        sync("t");
+        erase("public.t", "2");
+        query(change + "; UPDATE u SET v = v || '!'");
+        says(0, "Removed", follow("--remove -t t"));
+        has("2=ERASED, 3={\"id\":3,\"v\":\"c!\"}", records(client, "public.t"));
+        says(2, "key '2' would come back under the new name public.u", follow("--once --repair -t u"));
+        assertEquals(0, records(client, "public.u").size());
+        query("UPDATE u SET v = '' WHERE id = 2");
+        client.delete(Key.of("public.t", "2"));
+        sync("u");
+    }
+
     @Test
     void anOutboxKeepsEachInsert() throws Exception {
         says(0, "Recorded 3", follow("--once --events t"));

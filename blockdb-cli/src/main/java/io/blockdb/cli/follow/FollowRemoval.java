@@ -95,24 +95,20 @@ LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
                 new FollowState(identity, old.epoch(), old.publication(), old.tables(), old.incidents())));
         List<SourceTable> tables = new ArrayList<>();
         for (TableName name : old.followed()) {
-            try {
-                tables.addAll(new SourceCatalog(source).read(List.of(name)));
-            } catch (FollowException gone) {
-                // The log describes the rows by itself. Assuming partitions keeps a moved row erased.
-                tables.add(new SourceTable(
-                        name,
-                        "",
-                        0,
-                        true,
-                        Set.of(),
-                        List.of(),
-                        List.of(),
-                        old.table(name).key(),
-                        false,
-                        "",
-                        ""));
-            }
+            tables.add(describe(name, old.table(name)));
         }
         new Follower(server, Map.of(), true, false, progress).stream(source, writer, tables, source.endOfLog());
+    }
+
+    private SourceTable describe(TableName name, FollowState.Table known) throws IOException, SQLException {
+        long oid = known.oids().get(0);
+        // The log describes the rows by itself. Assuming partitions keeps a moved row erased.
+        SourceTable gone = new SourceTable(name, "", oid, true, Set.of(), List.of(), List.of(), known.key(), false, "", "");
+        try {
+            SourceTable found = new SourceCatalog(source).read(List.of(name)).get(0);
+            return found.oid() == oid ? found : gone;
+        } catch (FollowException refused) {
+            return gone;
+        }
     }
 }

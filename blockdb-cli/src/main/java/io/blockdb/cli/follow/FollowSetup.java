@@ -1,5 +1,6 @@
 package io.blockdb.cli.follow;
 
+import java.util.Collections;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.text.UsageException;
@@ -84,14 +85,29 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
             } else if (gap != null) {
                 gaps.add(gap);
             }
+            if (known == null || known.status() == FollowState.Status.REMOVED || gap != null) {
+                requireNothingErasedUnderOtherNames(state, table);
+            }
             if (known != null && !known.key().equals(table.key())) {
                 RowKey erased = TableRepair.findErased(writer, table.name());
                 if (erased != null) {
-                    throw TableRepair.wouldComeBack(erased, known.events());
+                    throw TableRepair.wouldComeBack(erased, known.events(), "under the new key");
                 }
             }
         }
         return gaps;
+    }
+
+    /** A table that was renamed, or has become a partition, is copied anew. Its keys may have changed meanwhile. */
+    private void requireNothingErasedUnderOtherNames(FollowState state, SourceTable table) throws IOException {
+        for (TableName name : state.tables().keySet()) {
+            FollowState.Table former = state.table(name);
+            boolean same = !name.equals(table.name()) && !Collections.disjoint(former.oids(), table.members());
+            RowKey erased = same ? TableRepair.findErased(writer, name) : null;
+            if (erased != null) {
+                throw TableRepair.wouldComeBack(erased, former.events(), "under the new name " + table.name());
+            }
+        }
     }
 
     /** Why the log does not continue the records of a table, or null. */
@@ -113,14 +129,11 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
         FollowState.Table known = state.tables().get(name);
         if (known == null || known.status() == FollowState.Status.REMOVED) {
             progress.note(name + " has the key " + table.key().columns() + ". Keys can never be erased");
-            return state.with(name, new FollowState.Table(events, table, FollowState.Status.NEW));
+            return state.with(table, events, table.key(), FollowState.Status.NEW);
         }
         if (repair) {
             // The old key stays until the comparison, for the changes that the log still has from its time.
-            return state.with(
-                    name,
-                    new FollowState.Table(
-                            events, known.key(), table.membership(), table.fingerprint(), FollowState.Status.REPAIR));
+return state.with(table, events, known.key(), FollowState.Status.REPAIR);
         }
         return known.fingerprint().equals(table.fingerprint()) ? state : state.marked(name, FollowState.Status.CHANGED);
     }

@@ -1,5 +1,6 @@
 package io.blockdb.cli.follow;
 
+import java.util.stream.Stream;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.JsonTree;
 import io.blockdb.client.wire.ResponseFields;
@@ -42,13 +43,12 @@ record FollowState(
         }
     }
 
-    /** A table as it was at its last comparison. See {@link SourceTable}. */
-    record Table(boolean events, KeyDefinition key, String membership, String fingerprint, Status status) {
-
-        Table(boolean events, SourceTable found, Status status) {
-            this(events, found.key(), found.membership(), found.fingerprint(), status);
-        }
-    }
+    /**
+     * A table as it was at its last comparison. See {@link SourceTable}.
+     *
+     * @param oids PostgreSQL's tables that were followed under this name, the newest first
+     */
+    record Table(boolean events, List<Long> oids, KeyDefinition key, String membership, String fingerprint, Status status) {}
 
     Table table(TableName name) {
         return Objects.requireNonNull(tables.get(name));
@@ -67,7 +67,13 @@ record FollowState(
                 .toList();
     }
 
-    FollowState with(TableName name, Table table) {
+    FollowState with(SourceTable found, boolean events, KeyDefinition key, Status status) {
+        Table old = tables.get(found.name());
+        List<Long> oids = Stream.concat(Stream.of(found.oid()), old == null ? Stream.empty() : old.oids().stream()).distinct().toList();
+        return with(found.name(), new Table(events, oids, key, found.membership(), found.fingerprint(), status));
+    }
+
+    private FollowState with(TableName name, Table table) {
         Map<TableName, Table> changed = new TreeMap<>(tables);
         changed.put(name, table);
         return new FollowState(identity, epoch, publication, changed, incidents);
@@ -77,7 +83,7 @@ record FollowState(
         Table old = table(name);
         return old.status().compareTo(status) >= 0
                 ? this
-                : with(name, new Table(old.events(), old.key(), old.membership(), old.fingerprint(), status));
+                : with(name, new Table(old.events(), old.oids(), old.key(), old.membership(), old.fingerprint(), status));
     }
 
     /** Adds an incident. Repairs are forgotten first, so that they hide no gap. */
@@ -106,6 +112,8 @@ record FollowState(
                 json.writeStartObject();
                 json.writeStringField("name", name.toString());
                 json.writeBooleanField("events", table.events());
+json.writeFieldName("oids");
+json.writeRawValue(table.oids().toString());
                 JsonText.writeStrings(json, "key", table.key().columns());
                 json.writeStringField("key_types", table.key().types());
                 json.writeStringField("membership", table.membership());
@@ -124,7 +132,7 @@ record FollowState(
             tables.put(
                     TableName.of(table.text("name")),
                     new Table(
-                            table.isTrue("events"),
+                            table.isTrue("events"), table.items("oids", Long.class),
                             new KeyDefinition(table.items("key", String.class), table.text("key_types")),
                             table.text("membership"),
                             table.text("fingerprint"),

@@ -42,7 +42,7 @@ final class TableRepair {
         FollowState.Status status = before.table(name).status();
         boolean first = status == FollowState.Status.NEW;
         progress.note(first ? "copying " + name : "comparing " + name + ": " + status.cause);
-        FollowState during = before.with(name, new FollowState.Table(events, table, status));
+        FollowState during = before.with(table, events, table.key(), status);
         requireErasedRowsInPlace(table, events, status);
         differences = 0;
         comparison.run(table, events, (outcome, key, value, stored) -> {
@@ -62,7 +62,7 @@ final class TableRepair {
                 }
             }
         });
-        FollowState after = during.with(name, new FollowState.Table(events, table, FollowState.Status.FOLLOWED));
+        FollowState after = during.with(table, events, table.key(), FollowState.Status.FOLLOWED);
         String result = CountFormat.format(differences, "row") + " of " + name;
         write(
                 first || differences == 0 ? after : after.after(Part.REPAIR, result + " (" + status.cause + ")"),
@@ -92,7 +92,7 @@ final class TableRepair {
         });
         RowKey moved = suspect.get();
         if (moved != null && outcomes.contains(TableComparison.Outcome.MISSING)) {
-            throw wouldComeBack(moved, events);
+            throw wouldComeBack(moved, events, "if its row has a new key");
         }
     }
 
@@ -105,11 +105,11 @@ final class TableRepair {
         return row == null ? null : row.key();
     }
 
-    static FollowException wouldComeBack(RowKey erased, boolean event) {
+    static FollowException wouldComeBack(RowKey erased, boolean event, String how) {
         return FollowException.refusal(
-                "the erased value of " + erased + " would come back if its row has a new key",
+                "the erased value of " + erased + " would come back " + how,
                 event
-                        ? "Give the outbox its old keys, or use a new outbox"
+                        ? "Give the outbox its old name and keys, or use a new outbox"
                         : "Delete or clean the row in PostgreSQL, delete the record in BlockDB, and repeat this command");
     }
 

@@ -114,7 +114,7 @@ class FollowRowsTest extends FollowFixture {
         says(0, "", cli.run("table", "alter", "public.t", "--require", "id < 10100"));
         says(2, "refuses table 'public.t', key '10100'", follow("--once"));
         has("\"part\":1,\"complete\":false", recorded("commit"));
-        says(0, "The ledger is behind", follow("--check"));
+        says(1, "✗ The ledger is behind, and otherwise matches", follow("--check"));
         says(0, "", cli.run("table", "alter", "public.t", "--require", ""));
         query("UPDATE t SET id = id + 1");
         sync("t");
@@ -196,8 +196,9 @@ class FollowRowsTest extends FollowFixture {
                 query("UPDATE " + table + " SET " + change);
             }
         }
-        says(0, "except for 2 erased rows", follow("--check"));
+        says(1, "erased: table 'public.p', key '7'", follow("--check"));
         says(0, "was erased", follow("--once --repair"));
+says(0, "except for 2 erased rows", follow("--check"));
         for (String table : List.of("public.t", "public.p")) {
             assertEquals(List.of("ERASED", "DELETED"), history(client, table, "1"));
             assertEquals(List.of("{\"$withheld\":\"erased under an earlier key\"}"), history(client, table, "7"));

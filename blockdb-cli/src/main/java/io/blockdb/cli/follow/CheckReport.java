@@ -27,15 +27,18 @@ final class CheckReport {
     private final FollowState state;
     private final List<SourceTable> tables;
     private final long lsn;
-    private final long behind;
+    private final long fromLog;
+    private final long lastCommit;
     private final boolean running;
+    private boolean caughtUp;
 
-    /** @param behind how many changes were only in PostgreSQL's log */
-    CheckReport(FollowState state, List<SourceTable> tables, long lsn, long behind, boolean running) {
+    /** @param overlay has the changes that were only in PostgreSQL's log */
+    CheckReport(FollowState state, List<SourceTable> tables, long lsn, LedgerOverlay overlay, boolean running) {
         this.state = state;
         this.tables = tables;
         this.lsn = lsn;
-        this.behind = behind;
+        fromLog = overlay.changes();
+lastCommit = overlay.lastCommit();
         this.running = running;
         tables.stream()
                 .map(table -> FollowSetup.gap(state.table(table.name()), table))
@@ -59,22 +62,32 @@ final class CheckReport {
         return count(Outcome.CHANGED, Outcome.MISSING, Outcome.EXTRA);
     }
 
+    void ledgerReached(Position position) {
+        caughtUp = position.lsn() > lastCommit && position.state().epoch() == state.epoch();
+    }
+
+    boolean isBehind() {
+        return fromLog > 0 && !caughtUp;
+    }
+
     boolean passed() {
-        return differences() == 0 && gaps.isEmpty();
+        return differences() == 0 && gaps.isEmpty() && !isBehind();
+    }
+
+    private boolean hasChangedEvent() {
+        return listed.entrySet().stream().anyMatch(row -> row.getValue() == Outcome.CHANGED && state.table(row.getKey().table()).events());
     }
 
     private List<String> remarks() {
         List<String> remarks = new ArrayList<>();
         gaps.forEach(gap -> remarks.add("Unrecorded gap: " + gap));
-        if (behind > 0) {
-            remarks.add("The ledger is behind: the check took " + CountFormat.format(behind, "change")
-                    + " from PostgreSQL's log" + (running ? "" : ". The follower is not running"));
+        if (isBehind()) {
+            remarks.add("The check took " + CountFormat.format(fromLog, "change")
+                    + " from PostgreSQL's log" + (running ? ". The follower makes no progress" : ". The follower is not running"));
         }
         state.awaitingComparison(tables)
                 .forEach(table -> remarks.add("The follower has yet to compare " + table.name()));
-        if (listed.entrySet().stream()
-                .anyMatch(row -> row.getValue() == Outcome.CHANGED
-                        && state.table(row.getKey().table()).events())) {
+if (hasChangedEvent()) {
             remarks.add("No repair changes an event. Insert it again under a new key, and then delete the old row");
         }
         if (count(Outcome.HASHED) > 0) {
@@ -102,6 +115,9 @@ final class CheckReport {
         if (count(Outcome.OLDER_EVENT) > 0) {
             parts.add("added and dropped columns of " + CountFormat.format(count(Outcome.OLDER_EVENT), "event"));
         }
+        if (fromLog > 0) {
+            parts.add("the records of the changes that were taken from the log");
+        }
         parts.add("edits that were undone or overwritten since, and the ledger's signatures");
         return parts;
     }
@@ -109,16 +125,18 @@ final class CheckReport {
     void print(Output out) throws IOException {
         long erased = count(Outcome.ERASED);
         if (passed()) {
-            out.line("✓ The ledger" + (behind > 0 ? ", with the changes that wait for it," : "")
-                    + " matches PostgreSQL at " + Source.lsnText(lsn) + ": "
+            out.line("✓ The ledger matches PostgreSQL at " + Source.lsnText(lsn) + ": "
                     + CountFormat.format(count(Outcome.EQUAL, Outcome.HASHED, Outcome.OLDER_EVENT), "row") + " in "
                     + CountFormat.format(tables.size(), "table")
-                    + (erased == 0 ? "" : ", except for " + CountFormat.format(erased, "erased row")));
+                    + (erased == 0 ? "" : ", except for " + CountFormat.format(erased, "erased row"))
+ + (fromLog == 0 ? "" : ". The check took " + CountFormat.format(fromLog, "change") + " from the log, which the follower has recorded since"));
+        } else if (differences() == 0 && gaps.isEmpty()) {
+            out.line("✗ The ledger is behind, and otherwise matches. Let the follower catch up");
         } else if (differences() == 0) {
             out.line("✗ The rows match, but the history may lack changes. --repair records that");
         } else {
             out.line("✗ The ledger differs from PostgreSQL in " + CountFormat.format(differences(), "row")
-                    + ". --repair writes what PostgreSQL has");
+                    + (hasChangedEvent() ? "" : ". --repair writes what PostgreSQL has"));
         }
         List<String> lines = new ArrayList<>();
         listed.forEach((key, outcome) -> lines.add(word(outcome) + ": " + key));
@@ -135,7 +153,8 @@ final class CheckReport {
     void writeJson(JsonGenerator json) throws IOException {
         json.writeBooleanField("matches", passed());
         json.writeStringField("lsn", Source.lsnText(lsn));
-        json.writeNumberField("behind", behind);
+        json.writeBooleanField("behind", isBehind());
+json.writeNumberField("taken_from_log", fromLog);
         json.writeBooleanField("follower_running", running);
         for (Outcome outcome : Outcome.values()) {
             json.writeNumberField(word(outcome), count(outcome));

@@ -36,11 +36,28 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
             }
             CheckReport report = attempt(tables);
             if (report != null) {
+                awaitFollower(report);
                 return report;
             } else if (last) {
                 throw new IOException(
                         "nothing was checked, because a table is locked or being altered. Try again later");
             }
+        }
+    }
+
+    /** Waits for the changes that were taken from the log, as long as a follower makes progress. */
+    private void awaitFollower(CheckReport report) throws IOException, SQLException {
+        Interval patience = new Interval(PATIENCE);
+        for (Position seen = null; report.isBehind(); progress.pause(100)) {
+            boolean running = source.isFollowerRunning();
+            Position position = position(server.now());
+            report.ledgerReached(position);
+            if (!running || (position.equals(seen) && patience.isDue())) {
+                return;
+            } else if (!position.equals(seen)) {
+                patience.restart();
+            }
+            seen = position;
         }
     }
 
@@ -88,7 +105,7 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
                 }
                 FollowState state = assembler.position().state();
                 CheckReport report =
-                        new CheckReport(state, tables, snapshot.lsn(), overlay.changes(), source.isFollowerRunning());
+                        new CheckReport(state, tables, snapshot.lsn(), overlay, source.isFollowerRunning());
                 for (SourceTable table : tables) {
                     new TableComparison(source, snapshot, overlay, progress)
                             .run(

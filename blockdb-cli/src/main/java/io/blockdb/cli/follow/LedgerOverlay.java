@@ -27,6 +27,7 @@ final class LedgerOverlay implements RowStore {
     private final Map<TableName, NavigableMap<byte[], StoredRow>> tables = new HashMap<>();
     private long bytes;
     private long changes;
+    private long lastCommit;
 
     LedgerOverlay(RemoteDatabase server, Moment moment) {
         this.server = server;
@@ -35,6 +36,11 @@ final class LedgerOverlay implements RowStore {
 
     long changes() {
         return changes;
+    }
+
+    /** The LSN of the last commit that is only in memory, or 0. */
+    long lastCommit() {
+        return lastCommit;
     }
 
     @Override
@@ -55,6 +61,7 @@ final class LedgerOverlay implements RowStore {
         }
         writes.forEach(write -> changed(write.table()).put(write.key(), StoredRow.of(0, write.value())));
         changes += writes.size();
+lastCommit = writes.isEmpty() ? lastCommit : part.lsn();
     }
 
     private NavigableMap<byte[], StoredRow> changed(TableName table) {

@@ -141,7 +141,7 @@ class FollowOperationTest extends FollowFixture {
         sync("t");
         query("INSERT INTO t VALUES (4, 'd'); DELETE FROM t WHERE id = 3");
         says(1, "\"matches\":false", follow("--check -o json"));
-says(1, "took 2 changes from PostgreSQL's log. The follower is not running", follow("--check"));
+        says(1, "took 2 changes from PostgreSQL's log. The follower is not running", follow("--check"));
         query("ALTER PUBLICATION " + SLOT + " SET (publish = 'insert')");
         query("UPDATE t SET v = 'hidden' WHERE id = 1");
         query("ALTER PUBLICATION " + SLOT + " SET (publish = 'insert, update, delete, truncate')");

@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import java.util.ArrayList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -198,7 +199,7 @@ class FollowRowsTest extends FollowFixture {
         }
         says(1, "erased: table 'public.p', key '7'", follow("--check"));
         says(0, "was erased", follow("--once --repair"));
-says(0, "except for 2 erased rows", follow("--check"));
+        says(0, "except for 2 erased rows", follow("--check"));
         for (String table : List.of("public.t", "public.p")) {
             assertEquals(List.of("ERASED", "DELETED"), history(client, table, "1"));
             assertEquals(List.of("{\"$withheld\":\"erased under an earlier key\"}"), history(client, table, "7"));
@@ -241,19 +242,22 @@ says(0, "except for 2 erased rows", follow("--check"));
         client.put(Key.of("public.t", "4"), "in the way");
         sync("t");
         List<String> values = history(client, "public.t", "1");
-        List<String> lines = cli.run("history", "1", "-t", "public.t").out().lines().filter(line -> line.matches(".*/\\d+\\s.*")).toList();
+List<String> authors = new ArrayList<>();
+client.history(Key.of("public.t", "1")).forEach(each -> authors.add(each.author()));
         assertEquals(61, values.size());
         for (int i = 1; i <= 60; i++) {
             assertEquals(i % 3 == 1 ? "DELETED" : "{\"id\":1,\"v\":\"" + i + "\"}", values.get(i));
-            has("/" + i, lines.get(i - 1));
+            assertEquals("/" + i, authors.get(i));
         }
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "ALTER TABLE t RENAME TO u",
-        "ALTER TABLE t RENAME TO u; CREATE TABLE t (LIKE u INCLUDING ALL)",
-        "CREATE TABLE u (LIKE t INCLUDING ALL) PARTITION BY LIST (id); ALTER TABLE u ATTACH PARTITION t DEFAULT"})
+    @ValueSource(
+            strings = {
+                "ALTER TABLE t RENAME TO u",
+                "ALTER TABLE t RENAME TO u; CREATE TABLE t (LIKE u INCLUDING ALL)",
+                "CREATE TABLE u (LIKE t INCLUDING ALL) PARTITION BY LIST (id); ALTER TABLE u ATTACH PARTITION t DEFAULT"
+            })
     @Tag("full")
     void aNewNameDoesNotBringAnErasedValueBack(String change) throws Exception {
         sync("t");

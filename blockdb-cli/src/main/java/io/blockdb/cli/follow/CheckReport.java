@@ -38,7 +38,7 @@ final class CheckReport {
         this.tables = tables;
         this.lsn = lsn;
         fromLog = overlay.changes();
-lastCommit = overlay.lastCommit();
+        lastCommit = overlay.lastCommit();
         this.running = running;
         tables.stream()
                 .map(table -> FollowSetup.gap(state.table(table.name()), table))
@@ -75,19 +75,21 @@ lastCommit = overlay.lastCommit();
     }
 
     private boolean hasChangedEvent() {
-        return listed.entrySet().stream().anyMatch(row -> row.getValue() == Outcome.CHANGED && state.table(row.getKey().table()).events());
+        return listed.entrySet().stream()
+                .anyMatch(row -> row.getValue() == Outcome.CHANGED
+                        && state.table(row.getKey().table()).events());
     }
 
     private List<String> remarks() {
         List<String> remarks = new ArrayList<>();
         gaps.forEach(gap -> remarks.add("Unrecorded gap: " + gap));
         if (isBehind()) {
-            remarks.add("The check took " + CountFormat.format(fromLog, "change")
-                    + " from PostgreSQL's log" + (running ? ". The follower makes no progress" : ". The follower is not running"));
+            remarks.add("The check took " + CountFormat.format(fromLog, "change") + " from PostgreSQL's log"
+                    + (running ? ". The follower makes no progress" : ". The follower is not running"));
         }
         state.awaitingComparison(tables)
                 .forEach(table -> remarks.add("The follower has yet to compare " + table.name()));
-if (hasChangedEvent()) {
+        if (hasChangedEvent()) {
             remarks.add("No repair changes an event. Insert it again under a new key, and then delete the old row");
         }
         if (count(Outcome.HASHED) > 0) {
@@ -129,7 +131,10 @@ if (hasChangedEvent()) {
                     + CountFormat.format(count(Outcome.EQUAL, Outcome.HASHED, Outcome.OLDER_EVENT), "row") + " in "
                     + CountFormat.format(tables.size(), "table")
                     + (erased == 0 ? "" : ", except for " + CountFormat.format(erased, "erased row"))
- + (fromLog == 0 ? "" : ". The check took " + CountFormat.format(fromLog, "change") + " from the log, which the follower has recorded since"));
+                    + (fromLog == 0
+                            ? ""
+                            : ". The check took " + CountFormat.format(fromLog, "change")
+                                    + " from the log, which the follower has recorded since"));
         } else if (differences() == 0 && gaps.isEmpty()) {
             out.line("✗ The ledger is behind, and otherwise matches. Let the follower catch up");
         } else if (differences() == 0) {
@@ -154,7 +159,7 @@ if (hasChangedEvent()) {
         json.writeBooleanField("matches", passed());
         json.writeStringField("lsn", Source.lsnText(lsn));
         json.writeBooleanField("behind", isBehind());
-json.writeNumberField("taken_from_log", fromLog);
+        json.writeNumberField("taken_from_log", fromLog);
         json.writeBooleanField("follower_running", running);
         for (Outcome outcome : Outcome.values()) {
             json.writeNumberField(word(outcome), count(outcome));

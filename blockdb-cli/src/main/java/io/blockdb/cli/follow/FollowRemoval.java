@@ -20,7 +20,7 @@ record FollowRemoval(Source source, RemoteDatabase server, FollowProgress progre
         progress.await(source::tryLock, true, "the follower '" + source.name().text() + "' is running");
         progress.awaitSlot(source, true);
         try {
-LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
+            LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
             if (!writer.hasPosition() && source.slot() != null) {
                 throw wouldLose("this ledger has never read the slot " + slot);
             }
@@ -103,7 +103,8 @@ LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
     private SourceTable describe(TableName name, FollowState.Table known) throws IOException, SQLException {
         long oid = known.oids().get(0);
         // The log describes the rows by itself. Assuming partitions keeps a moved row erased.
-        SourceTable gone = new SourceTable(name, "", oid, true, Set.of(), List.of(), List.of(), known.key(), false, "", "");
+        SourceTable gone =
+                new SourceTable(name, "", oid, true, Set.of(), List.of(), List.of(), known.key(), false, "", "");
         try {
             SourceTable found = new SourceCatalog(source).read(List.of(name)).get(0);
             return found.oid() == oid ? found : gone;

@@ -1,12 +1,12 @@
 package io.blockdb.cli.follow;
 
-import java.util.Collections;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -133,7 +133,7 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
         }
         if (repair) {
             // The old key stays until the comparison, for the changes that the log still has from its time.
-return state.with(table, events, known.key(), FollowState.Status.REPAIR);
+            return state.with(table, events, known.key(), FollowState.Status.REPAIR);
         }
         return known.fingerprint().equals(table.fingerprint()) ? state : state.marked(name, FollowState.Status.CHANGED);
     }

@@ -1,6 +1,5 @@
 package io.blockdb.cli.follow;
 
-import java.util.stream.Stream;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.JsonTree;
 import io.blockdb.client.wire.ResponseFields;
@@ -13,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * What a follower knows about its source. It rarely changes, so it has a record of its own beside the position.
@@ -48,7 +48,8 @@ record FollowState(
      *
      * @param oids PostgreSQL's tables that were followed under this name, the newest first
      */
-    record Table(boolean events, List<Long> oids, KeyDefinition key, String membership, String fingerprint, Status status) {}
+    record Table(
+            boolean events, List<Long> oids, KeyDefinition key, String membership, String fingerprint, Status status) {}
 
     Table table(TableName name) {
         return Objects.requireNonNull(tables.get(name));
@@ -69,7 +70,9 @@ record FollowState(
 
     FollowState with(SourceTable found, boolean events, KeyDefinition key, Status status) {
         Table old = tables.get(found.name());
-        List<Long> oids = Stream.concat(Stream.of(found.oid()), old == null ? Stream.empty() : old.oids().stream()).distinct().toList();
+        List<Long> oids = Stream.concat(Stream.of(found.oid()), old == null ? Stream.empty() : old.oids().stream())
+                .distinct()
+                .toList();
         return with(found.name(), new Table(events, oids, key, found.membership(), found.fingerprint(), status));
     }
 
@@ -83,7 +86,9 @@ record FollowState(
         Table old = table(name);
         return old.status().compareTo(status) >= 0
                 ? this
-                : with(name, new Table(old.events(), old.oids(), old.key(), old.membership(), old.fingerprint(), status));
+                : with(
+                        name,
+                        new Table(old.events(), old.oids(), old.key(), old.membership(), old.fingerprint(), status));
     }
 
     /** Adds an incident. Repairs are forgotten first, so that they hide no gap. */
@@ -112,8 +117,8 @@ record FollowState(
                 json.writeStartObject();
                 json.writeStringField("name", name.toString());
                 json.writeBooleanField("events", table.events());
-json.writeFieldName("oids");
-json.writeRawValue(table.oids().toString());
+                json.writeFieldName("oids");
+                json.writeRawValue(table.oids().toString());
                 JsonText.writeStrings(json, "key", table.key().columns());
                 json.writeStringField("key_types", table.key().types());
                 json.writeStringField("membership", table.membership());
@@ -132,7 +137,8 @@ json.writeRawValue(table.oids().toString());
             tables.put(
                     TableName.of(table.text("name")),
                     new Table(
-                            table.isTrue("events"), table.items("oids", Long.class),
+                            table.isTrue("events"),
+                            table.items("oids", Long.class),
                             new KeyDefinition(table.items("key", String.class), table.text("key_types")),
                             table.text("membership"),
                             table.text("fingerprint"),

@@ -60,8 +60,8 @@ final class Follower {
                         once,
                         "another follower has the name '" + source.name().text() + "'");
                 progress.watchSlot(source);
-follow(source, new LedgerWriter(server, source.name(), progress));
-return;
+                follow(source, new LedgerWriter(server, source.name(), progress));
+                return;
             } catch (SQLException e) {
                 // After a failure of slot, publication or table, the next set-up names the cause.
                 boolean passing = SqlSession.isTransient(e)

@@ -1,8 +1,7 @@
 package io.blockdb.cli.follow;
 
-import io.blockdb.cli.remote.RemoteDatabase;
-import java.util.function.Function;
 import io.blockdb.base.TableName;
+import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.Write;
 import io.blockdb.service.Moment;
 import io.blockdb.text.Sizes;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A moment of the ledger, with the changes that the follower has yet to write in memory above it. */
@@ -51,8 +51,12 @@ final class LedgerOverlay implements RowStore {
                     + " of changes. Let the follower catch up");
         }
         List<Write> writes = new ArrayList<>();
-        Map<RowKey, StoredRow> below = StoredRow.readAll(server, moment.cut(), part.keysToRead().filter(key -> !changed(key.table()).containsKey(key.bytes())));
-        Function<RowKey, StoredRow> known = key -> changed(key.table()).getOrDefault(key.bytes(), below.getOrDefault(key, StoredRow.ABSENT));
+        Map<RowKey, StoredRow> below = StoredRow.readAll(
+                server,
+                moment.cut(),
+                part.keysToRead().filter(key -> !changed(key.table()).containsKey(key.bytes())));
+        Function<RowKey, StoredRow> known =
+                key -> changed(key.table()).getOrDefault(key.bytes(), below.getOrDefault(key, StoredRow.ABSENT));
         for (RowWrite row : part.rows()) {
             Write write = row.resolve(known.apply(row.key()), known.apply(row.origin()), new Notes());
             if (write != null) {
@@ -61,7 +65,7 @@ final class LedgerOverlay implements RowStore {
         }
         writes.forEach(write -> changed(write.table()).put(write.key(), StoredRow.of(0, write.value())));
         changes += writes.size();
-lastCommit = writes.isEmpty() ? lastCommit : part.lsn();
+        lastCommit = writes.isEmpty() ? lastCommit : part.lsn();
     }
 
     private NavigableMap<byte[], StoredRow> changed(TableName table) {
@@ -71,9 +75,7 @@ lastCommit = writes.isEmpty() ? lastCommit : part.lsn();
     @Override
     public StoredRow get(RowKey key) throws IOException {
         StoredRow row = changed(key.table()).get(key.bytes());
-        return row != null
-                ? row
-                : StoredRow.read(moment, key);
+        return row != null ? row : StoredRow.read(moment, key);
     }
 
     @Override

@@ -1,16 +1,12 @@
 package io.blockdb.cli.follow;
 
-import java.util.stream.Stream;
-import java.util.function.Function;
-import java.util.LinkedHashMap;
-import java.util.Optional;
-import io.blockdb.client.wire.BulkCalls;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.AccountCalls;
+import io.blockdb.client.wire.BulkCalls;
 import io.blockdb.client.wire.IdempotentWriter;
 import io.blockdb.client.wire.Write;
 import io.blockdb.db.RefusedException;
@@ -18,20 +14,18 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Task;
-import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,7 +129,8 @@ final class LedgerWriter implements RowStore {
         for (RowWrite row : part.rows()) {
             batch.keys.add(row.key());
             cacheWeight += row.key().weight();
-            if (queuedKeys.add(row.key()) && (row.mode() == RowWrite.Mode.INSERT || row.mode() == RowWrite.Mode.EVENT)) {
+            if (queuedKeys.add(row.key())
+                    && (row.mode() == RowWrite.Mode.INSERT || row.mode() == RowWrite.Mode.EVENT)) {
                 expect(row.key(), StoredRow.ABSENT);
             }
         }
@@ -187,10 +182,13 @@ final class LedgerWriter implements RowStore {
         flush();
         if (!next.equals(position)) {
             try {
-                List<Write> writes = new ArrayList<>(List.of(put(name.position(), Position.KEY, next.toJson(), sequence)));
-addState(writes, position, next);
-sequence = server.execute(IdempotentWriter.call(writes, Author.NONE, true)).commit().sequence();
-position = next;
+                List<Write> writes =
+                        new ArrayList<>(List.of(put(name.position(), Position.KEY, next.toJson(), sequence)));
+                addState(writes, position, next);
+                sequence = server.execute(IdempotentWriter.call(writes, Author.NONE, true))
+                        .commit()
+                        .sequence();
+                position = next;
             } catch (RefusedException e) {
                 throw new OvertakenException(requireConflict(e));
             }
@@ -235,7 +233,8 @@ position = next;
     }
 
     private void load(List<Batch> batches) throws IOException {
-        Stream<RowKey> keys = batches.stream().flatMap(batch -> batch.parts.stream()).flatMap(Part::keysToRead);
+        Stream<RowKey> keys =
+                batches.stream().flatMap(batch -> batch.parts.stream()).flatMap(Part::keysToRead);
         cache.putAll(StoredRow.readAll(server, null, keys.filter(key -> !cache.containsKey(key))));
     }
 
@@ -265,7 +264,7 @@ position = next;
                         || StoredRow.read(server.now(), positionKey).sequence() != sequence) {
                     throw new OvertakenException(conflict);
                 }
-chain.forEach(batch -> batch.keys.forEach(cache::remove));
+                chain.forEach(batch -> batch.keys.forEach(cache::remove));
             }
         }
     }
@@ -288,7 +287,9 @@ chain.forEach(batch -> batch.keys.forEach(cache::remove));
             before = batch.last().position();
         }
         List<Long> sequences = send(requests);
-        chainLength = sequences.size() < chain.size() ? sequences.size() + 1 : Math.min(CHAIN_MAX, chainLength + chain.size());
+        chainLength = sequences.size() < chain.size()
+                ? sequences.size() + 1
+                : Math.min(CHAIN_MAX, chainLength + chain.size());
         queue.subList(0, sequences.size()).clear();
         for (int i = 0; i < sequences.size(); i++) {
             sequence = sequences.get(i);
@@ -303,7 +304,8 @@ chain.forEach(batch -> batch.keys.forEach(cache::remove));
      *
      * @param pending what the request writes before this batch; gets the rows of this one
      */
-    private BulkCalls.Batch resolve(Batch batch, @Nullable Position before, @Nullable Long expected, Map<RowKey, StoredRow> pending) {
+    private BulkCalls.Batch resolve(
+            Batch batch, @Nullable Position before, @Nullable Long expected, Map<RowKey, StoredRow> pending) {
         Position next = batch.last().position();
         List<Write> writes = new ArrayList<>(List.of(put(name.position(), Position.KEY, next.toJson(), expected)));
         List<Write> records = new ArrayList<>();
@@ -337,10 +339,13 @@ chain.forEach(batch -> batch.keys.forEach(cache::remove));
     private List<Long> send(List<BulkCalls.Batch> chain) throws IOException {
         BulkCalls.Batch first = chain.get(0);
         try {
-            Optional<List<Long>> written = chain.size() > 1 ? server.execute(BulkCalls.batches(chain)) : Optional.empty();
+            Optional<List<Long>> written =
+                    chain.size() > 1 ? server.execute(BulkCalls.batches(chain)) : Optional.empty();
             return written.isPresent()
                     ? written.get()
-                    : List.of(server.execute(IdempotentWriter.call(first.writes(), first.onBehalfOf(), true)).commit().sequence());
+                    : List.of(server.execute(IdempotentWriter.call(first.writes(), first.onBehalfOf(), true))
+                            .commit()
+                            .sequence());
         } catch (RefusedException e) {
             throw explained(e, first.writes());
         }

@@ -1,6 +1,5 @@
 package io.blockdb.cli.follow;
 
-import java.util.stream.Stream;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
@@ -16,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A transaction or a comparison, or as much of one as fits into a batch. It gets a record in the table of transactions.

@@ -41,6 +41,12 @@ record RowWrite(RowKey key, byte @Nullable [] value, RowKey origin, Mode mode) {
     }
 
     private Write write(byte @Nullable [] bytes, StoredRow stored) {
-        return new Write(key.table(), key.bytes(), bytes, 0, 0, stored.sequence() == StoredRow.PENDING ? null : stored.sequence());
+        return new Write(
+                key.table(),
+                key.bytes(),
+                bytes,
+                0,
+                0,
+                stored.sequence() == StoredRow.PENDING ? null : stored.sequence());
     }
 }

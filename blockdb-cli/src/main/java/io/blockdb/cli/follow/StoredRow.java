@@ -1,29 +1,26 @@
 package io.blockdb.cli.follow;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.List;
-import java.util.HashMap;
-import java.util.Map;
-import io.blockdb.service.ReadPoint;
-import io.blockdb.service.Task;
-import io.blockdb.client.wire.PagedQuery;
-import io.blockdb.client.wire.BulkCalls;
-import io.blockdb.cli.remote.RemoteDatabase;
-import io.blockdb.base.TableName;
-import io.blockdb.service.Cut;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.TableName;
+import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.client.wire.BulkCalls;
+import io.blockdb.client.wire.PagedQuery;
 import io.blockdb.client.wire.Write;
-import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
+import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.ScanCursor;
-import io.blockdb.service.StoreScan;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,18 +60,26 @@ record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
      *
      * @param at null for the present
      */
-    static Map<RowKey, StoredRow> readAll(RemoteDatabase server, @Nullable Cut at, Stream<RowKey> keys) throws IOException {
+    static Map<RowKey, StoredRow> readAll(RemoteDatabase server, @Nullable Cut at, Stream<RowKey> keys)
+            throws IOException {
         Map<RowKey, StoredRow> rows = new HashMap<>();
-        for (List<RowKey> rest : keys.distinct().collect(Collectors.groupingBy(RowKey::table)).values()) {
+        for (List<RowKey> rest :
+                keys.distinct().collect(Collectors.groupingBy(RowKey::table)).values()) {
             TableName table = rest.get(0).table();
             rest.forEach(key -> rows.put(key, ABSENT));
             while (!rest.isEmpty()) {
-                List<byte[]> page = rest.stream().limit(PagedQuery.PAGE_MAX).map(RowKey::bytes).toList();
-                BulkCalls.Found found = server.execute(BulkCalls.lookup(table, page, at)).orElse(null);
+                List<byte[]> page = rest.stream()
+                        .limit(PagedQuery.PAGE_MAX)
+                        .map(RowKey::bytes)
+                        .toList();
+                BulkCalls.Found found =
+                        server.execute(BulkCalls.lookup(table, page, at)).orElse(null);
                 if (found == null) {
                     break;
                 }
-                found.entries().stream().map(Entry::revision).forEach(each -> rows.put(new RowKey(table, each.key()), of(each).withoutValue()));
+                found.entries().stream()
+                        .map(Entry::revision)
+                        .forEach(each -> rows.put(new RowKey(table, each.key()), of(each).withoutValue()));
                 rest = rest.subList(found.count(), rest.size());
             }
             // An older server reads one key at a time.

@@ -1,6 +1,7 @@
 package io.blockdb.client.wire;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.service.Entry;
@@ -40,9 +41,18 @@ public final class BulkCalls {
 
     /** Reads distinct keys of a table, at a moment as in {@link EntryCalls}. */
     public static ApiCall<Optional<Found>> lookup(TableName table, List<byte[]> keys, @Nullable Object at) {
-        byte[] body = keys.stream().map(key -> '"' + ApiRequest.base64(key) + '"').toList().toString().getBytes(UTF_8);
-        return new ApiRequest("POST", "/api/v1/lookup", body, ApiRequest.Idempotency.READ).with("table", table).with("encoding", "base64").at(at)
-                .reading(page -> new Found(PagedQuery.read(page, table, EntryDetail.VALUE, false).entries(), part(page.count("count"), keys)))
+        byte[] body = keys.stream()
+                .map(key -> '"' + ApiRequest.base64(key) + '"')
+                .toList()
+                .toString()
+                .getBytes(UTF_8);
+        return new ApiRequest("POST", "/api/v1/lookup", body, ApiRequest.Idempotency.READ)
+                .with("table", table)
+                .with("encoding", "base64")
+                .at(at)
+                .reading(page -> new Found(
+                        PagedQuery.read(page, table, EntryDetail.VALUE, false).entries(),
+                        part(page.count("count"), keys)))
                 .orEmptyIf(ApiProblem::isUnknownRoute);
     }
 

@@ -33,9 +33,9 @@ public record Write(
         if (!table.equals(TableName.DEFAULT)) {
             json.writeStringField("table", table.toString());
         }
-        json.writeStringField("key", ApiRequest.base64(key));
+        json.writeBinaryField("key", key);
         if (value != null) {
-            json.writeStringField("value", ApiRequest.base64(value));
+            json.writeBinaryField("value", value);
         }
         if (ttlSeconds != 0) {
             json.writeNumberField("ttl_seconds", ttlSeconds);

@@ -8,9 +8,24 @@ import io.blockdb.testing.Workbooks;
 import java.io.IOException;
 import java.util.List;
 
-/** Provokes the responses of the routes for events and files. */
+/** Provokes the responses of the routes for events, files and many keys. */
 record AskingWithEvents(Asking asking) {
     void everything() throws IOException {
+        eventsAndFiles();
+        manyKeys();
+    }
+
+    private void manyKeys() throws IOException {
+        String one = "{\"batches\":[{\"operations\":[%s]}]}";
+        asking.request("batches").expect(200);
+        asking.request("batches").body(one.formatted("{\"key\":\"step-1\",\"value\":\"\"}")).expect(409);
+        asking.request("batches").body(one.formatted("{\"type\":\"delete\",\"table\":\"paid\",\"key\":\"none\"},{\"key\":\"a\",\"value\":\"\"}")).expect(404);
+        asking.request("lookup").expect(200);
+        asking.request("lookup").with("table", "_credentials").expect(403);
+        asking.request("lookup").with("at", 1_000_000).expect(404);
+    }
+
+    private void eventsAndFiles() throws IOException {
         asking.request("ingest").expect(200);
         asking.request("ingest").body("{\"id\":\"login-1\"}").expect(409);
         asking.request("ingest").with("refused", "refused").body("not JSON").expect(200);

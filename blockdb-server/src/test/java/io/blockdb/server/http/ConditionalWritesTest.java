@@ -1,15 +1,15 @@
 package io.blockdb.server.http;
 
-import java.util.concurrent.FutureTask;
-import java.util.stream.IntStream;
-import java.util.Collections;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.http.RunningServer.Answer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -101,8 +101,7 @@ class ConditionalWritesTest {
     /** A batch that writes a number to {@code k}, and ends with a put of a key. */
     private static String step(int number, String lastKey, String fields) {
         return """
-                {"table":"t","on_behalf_of":"u%1$s","operations":[{"key":"k","value":"%1$s"%3$s},{"key":"%2$s","value":""}]}"""
-                .formatted(number, lastKey, fields);
+                {"table":"t","on_behalf_of":"u%1$s","operations":[{"key":"k","value":"%1$s"%3$s},{"key":"%2$s","value":""}]}""".formatted(number, lastKey, fields);
     }
 
     private Answer chain(List<String> batches, String... headers) throws IOException {
@@ -110,13 +109,15 @@ class ConditionalWritesTest {
     }
 
     private static List<?> list(Answer answer, String field) {
-        return JsonTree.array(JsonTree.object(JsonTree.parse(status(200, answer).body())).get(field));
+        return JsonTree.array(
+                JsonTree.object(JsonTree.parse(status(200, answer).body())).get(field));
     }
 
     @Test
     void aChainEndsAtItsFirstRefusal() throws IOException {
         String unrelated = "{\"operations\":[{\"table\":\"t\",\"key\":\"d\",\"value\":\"\"}]}";
-        List<String> batches = List.of(step(1, "a", ""), step(2, "b", ""), step(3, "c", ",\"if_absent\":true"), unrelated);
+        List<String> batches =
+                List.of(step(1, "a", ""), step(2, "b", ""), step(3, "c", ",\"if_absent\":true"), unrelated);
         List<?> written = list(chain(batches), "sequence_numbers");
         assertEquals(2, written.size());
         assertEquals("/u2", server.get(GET).field("author"));
@@ -133,10 +134,12 @@ class ConditionalWritesTest {
     /** The other writer's batches have the same length, so they push each put to the expected place of the next one. */
     @Test
     void anotherWriterLeavesNoHoleInAChain() throws Exception {
-        List<String> batches = IntStream.range(0, 200).mapToObj(n -> step(n, "s" + n, "")).toList();
+        List<String> batches =
+                IntStream.range(0, 200).mapToObj(n -> step(n, "s" + n, "")).toList();
         FutureTask<Boolean> chained = new FutureTask<>(() -> {
             for (int done = 0; done < batches.size(); ) {
-                done += list(chain(batches.subList(done, Math.min(done + 10, batches.size()))), "sequence_numbers").size();
+                done += list(chain(batches.subList(done, Math.min(done + 10, batches.size()))), "sequence_numbers")
+                        .size();
             }
             return true;
         });
@@ -147,7 +150,9 @@ class ConditionalWritesTest {
         assertTrue(chained.get());
         assertEquals(
                 IntStream.range(0, batches.size()).mapToObj(Integer::toString).toList(),
-                list(server.get("/api/v1/history/k?table=t"), "revisions").stream().map(each -> JsonTree.object(each).get("value")).toList());
+                list(server.get("/api/v1/history/k?table=t"), "revisions").stream()
+                        .map(each -> JsonTree.object(each).get("value"))
+                        .toList());
     }
 
     @Test

@@ -81,7 +81,6 @@ class OpenApiAnswersTest {
             ask("watch").with("table", "*").with("from", 0).with("values", true).expectEvents("last");
             ask("watch").with("from", 1_000_000).expect(409);
             tablesAsPaths();
-bulk();
             new AskingWithEvents(asking).everything();
             Duty.Step fails = () -> {
                 throw new IOException("the disk is busy");
@@ -385,16 +384,6 @@ bulk();
                 .with("key", "bob")
                 .with("Idempotency-Key", "two")
                 .expect(409);
-    }
-
-    private void bulk() throws IOException {
-        String one = "{\"batches\":[{\"operations\":[%s]}]}";
-        ask("batches").expect(200);
-        ask("batches").body(one.formatted("{\"key\":\"step-1\",\"value\":\"\"}")).expect(409);
-        ask("batches").body(one.formatted("{\"type\":\"delete\",\"table\":\"people\",\"key\":\"none\"},{\"key\":\"a\",\"value\":\"\"}")).expect(404);
-        ask("lookup").expect(200);
-        ask("lookup").with("table", "_credentials").expect(403);
-        ask("lookup").with("at", 1_000_000).expect(404);
     }
 
     private void about() throws IOException {

@@ -247,7 +247,8 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
                     batches.add(batch);
                     count += batch.operations().size();
                     if (count > most) {
-                        throw new HttpProblem(HttpProblem.Kind.TOO_LARGE, "a request has at most " + most + " operations");
+                        throw new HttpProblem(
+                                HttpProblem.Kind.TOO_LARGE, "a request has at most " + most + " operations");
                     }
                 }
             }

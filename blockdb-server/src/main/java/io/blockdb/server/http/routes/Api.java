@@ -81,7 +81,7 @@ public record Api(
                         new ImportResource(ledgers.reports(), config, timeout).routes(),
                         new ReadResource(targets, read, ledgers.proofs()).routes(),
                         new ScanResource(targets, read).routes(),
-new BatchChainResource(answers, config, timeout).routes(),
+                        new BatchChainResource(node, answers, config, timeout).routes(),
                         new FindResource(targets, read, timeout).routes(),
                         new DiffResource(targets, read).routes(),
                         new TransactionResource(config, node, gate, transactions).routes(),

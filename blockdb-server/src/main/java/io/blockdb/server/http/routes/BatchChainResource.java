@@ -1,5 +1,9 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.server.http.HttpForwarder;
+import io.blockdb.server.http.ProblemMapper;
+import io.blockdb.server.node.Node;
+import java.util.concurrent.TimeoutException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
 import io.blockdb.db.WriteBatch;
@@ -38,14 +42,16 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Threading: any thread.
  */
-record BatchChainResource(Executor answers, ServerConfig config, Duration timeout) {
+record BatchChainResource(Node node, Executor answers, ServerConfig config, Duration timeout) {
 
-    private static final Set<ErrorCode> IN_DOUBT = Set.of(ErrorCode.OUTCOME_UNKNOWN, ErrorCode.DEADLINE, ErrorCode.INTERNAL);
+    private static final Set<ErrorCode> IN_DOUBT =
+            Set.of(ErrorCode.OUTCOME_UNKNOWN, ErrorCode.DEADLINE, ErrorCode.INTERNAL);
 
     private record Key(TableName table, ByteBuffer bytes) {}
 
     List<Route> routes() {
-        return List.of(new Route(HandlerType.POST, "/api/v1/batches", RouteAccess.WRITE, RequestBodyReader.first(config, this::write)));
+        return List.of(new Route(
+                HandlerType.POST, "/api/v1/batches", RouteAccess.WRITE, RequestBodyReader.first(config, this::write)));
     }
 
     private void write(Context ctx) throws IOException {
@@ -54,24 +60,36 @@ record BatchChainResource(Executor answers, ServerConfig config, Duration timeou
         }
         List<WriteRequest> requests = WriteRequest.batches(RequestBodyReader.of(ctx), config);
         GuardedStore store = LedgerResolver.store(ctx);
-        boolean sharded = store.ledgers().size() > 1;
+        List<String> ledgers = store.ledgers();
+boolean sharded = ledgers.size() > 1;
+        String leader = sharded ? "" : node.otherLeader(ledgers.get(0));
         CompletableFuture<Moment> now = store.read(ReadPoint.NOW);
         CompletableFuture<long[]> written = Task.after(now, answers, () -> {
-            List<CompletableFuture<WriteResult>> writes = chain(store, requests, sharded ? 0 : now.join().entries()).stream()
-                    .limit(sharded ? 1 : requests.size())
-                    .map(batch -> store.writeOnce(batch, Runnable::run))
-                    .toList();
+            List<CompletableFuture<WriteResult>> writes =
+                    chain(store, requests, sharded ? 0 : now.join().entries()).stream()
+                            .limit(sharded ? 1 : requests.size())
+                            .map(batch -> store.writeOnce(batch, Runnable::run))
+                            .toList();
             return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
                     .handleAsync((done, failure) -> sequences(writes), answers);
         });
-        HttpReplies.when(ctx, written.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS), sequences -> HttpReplies.success(ctx, json -> {
-            json.writeFieldName("sequence_numbers");
-            json.writeArray(sequences, 0, sequences.length);
-        }));
+        CompletableFuture<long[]> limited = written.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        failure instanceof TimeoutException ? ProblemMapper.late(timeout.toMillis()) : failure));
+        HttpReplies.when(ctx, limited, sequences -> {
+            if (!leader.isEmpty()) {
+                ctx.header(HttpForwarder.LEADER, leader);
+            }
+            HttpReplies.success(ctx, json -> {
+                json.writeFieldName("sequence_numbers");
+                json.writeArray(sequences, 0, sequences.length);
+            });
+        });
     }
 
     /** @param first the sequence of the ledger's next entry */
-    private static List<WriteBatch> chain(GuardedStore store, List<WriteRequest> requests, long first) throws IOException {
+    private static List<WriteBatch> chain(GuardedStore store, List<WriteRequest> requests, long first)
+            throws IOException {
         List<WriteBatch> batches = new ArrayList<>();
         Map<Key, Condition> written = new HashMap<>();
         Condition last = null;
@@ -93,7 +111,8 @@ record BatchChainResource(Executor answers, ServerConfig config, Duration timeou
             }
             // Another writer can push an earlier put of the same key to the expected sequence.
             if (earlier != null || last instanceof Condition.Absent) {
-                throw HttpProblem.invalid("batch " + batches.size() + " must end with a put of a key that the request has not written before");
+                throw HttpProblem.invalid("batch " + batches.size()
+                        + " must end with a put of a key that the request has not written before");
             }
             conditions.addAll(batch.conditions());
             batches.add(batch.withConditions(conditions));
@@ -105,7 +124,9 @@ record BatchChainResource(Executor answers, ServerConfig config, Duration timeou
     private static long[] sequences(List<CompletableFuture<WriteResult>> writes) {
         return writes.stream()
                 .takeWhile(write -> write.equals(writes.get(0))
-                        || write.handle((done, failure) -> failure == null || IN_DOUBT.contains(ErrorCode.of(Task.cause(failure)))).join())
+                        || write.handle((done, failure) ->
+                                        failure == null || IN_DOUBT.contains(ErrorCode.of(Task.cause(failure))))
+                                .join())
                 .mapToLong(write -> write.join().commit().sequence())
                 .toArray();
     }

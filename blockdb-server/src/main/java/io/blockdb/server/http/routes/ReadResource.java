@@ -1,9 +1,5 @@
 package io.blockdb.server.http.routes;
 
-import io.blockdb.server.http.json.NameValidator;
-import io.blockdb.server.http.json.JsonBody;
-import io.blockdb.server.http.RequestBodyReader;
-import io.blockdb.service.ReadPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
@@ -11,17 +7,21 @@ import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.EntityTags;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
+import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.JsonByteEncoding;
+import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.http.json.PaginationCursor;
 import io.blockdb.server.ledgers.LedgerTarget;
 import io.blockdb.server.ledgers.ProofService;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -42,8 +42,12 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
                         RouteAccess.READ,
                         List.of(ContentNegotiation.JSON, ContentNegotiation.OCTETS),
                         targets.key(this::get)),
-new Route(HandlerType.POST, "/api/v1/lookup", RouteAccess.READ, RequestBodyReader.first(reading.config(), targets.all(this::lookup))),
- new Route(HandlerType.GET, "/api/v1/history/<key>", RouteAccess.READ, targets.key(this::history)));
+                new Route(
+                        HandlerType.POST,
+                        "/api/v1/lookup",
+                        RouteAccess.READ,
+                        RequestBodyReader.first(reading.config(), targets.all(this::lookup))),
+                new Route(HandlerType.GET, "/api/v1/history/<key>", RouteAccess.READ, targets.key(this::history)));
     }
 
     private void get(Context ctx, LedgerTarget target) throws IOException {
@@ -85,21 +89,26 @@ new Route(HandlerType.POST, "/api/v1/lookup", RouteAccess.READ, RequestBodyReade
         TableName table = HttpArguments.table(ctx);
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         ServerConfig config = reading.config();
-        List<byte[]> keys = JsonBody.listOf(RequestBodyReader.of(ctx), config.get(LimitSettings.BATCH_OPERATIONS)).stream()
-                .limit(config.get(LimitSettings.PAGE_ENTRIES))
-                .map(key -> NameValidator.checkedKey(encoding.decode("a key", key), "a key"))
-                .toList();
+        List<byte[]> keys =
+                JsonBody.listOf(RequestBodyReader.of(ctx), config.get(LimitSettings.BATCH_OPERATIONS)).stream()
+                        .limit(config.get(LimitSettings.PAGE_ENTRIES))
+                        .map(key -> NameValidator.checkedKey(encoding.decode("a key", key), "a key"))
+                        .toList();
         ReadPoint at = SnapshotRead.asked(ctx, target, false).only(table, keys);
-        reading.at(ctx, target, at, moment -> HttpReplies.large(ctx, json -> {
-            int count = 0;
-            json.writeArrayFieldStart("entries");
-            for (long bytes = 0; count < keys.size() && bytes < config.get(LimitSettings.PAGE_SIZE); count++) {
-                Entry entry = moment.get(table, keys.get(count), EntryDetail.VALUE);
-                bytes += entry == null ? 0 : EntryJson.listed(json, entry, encoding);
-            }
-            json.writeEndArray();
-            json.writeNumberField("count", count);
-        }));
+        reading.at(
+                ctx,
+                target,
+                at,
+                moment -> HttpReplies.large(ctx, json -> {
+                    int count = 0;
+                    json.writeArrayFieldStart("entries");
+                    for (long bytes = 0; count < keys.size() && bytes < config.get(LimitSettings.PAGE_SIZE); count++) {
+                        Entry entry = moment.get(table, keys.get(count), EntryDetail.VALUE);
+                        bytes += entry == null ? 0 : EntryJson.listed(json, entry, encoding);
+                    }
+                    json.writeEndArray();
+                    json.writeNumberField("count", count);
+                }));
     }
 
     private void history(Context ctx, LedgerTarget target) throws IOException {

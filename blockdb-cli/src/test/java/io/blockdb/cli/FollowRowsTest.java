@@ -1,11 +1,11 @@
 package io.blockdb.cli;
 
-import java.util.ArrayList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.blockdb.client.Key;
 import java.io.StringReader;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -242,8 +242,8 @@ class FollowRowsTest extends FollowFixture {
         client.put(Key.of("public.t", "4"), "in the way");
         sync("t");
         List<String> values = history(client, "public.t", "1");
-List<String> authors = new ArrayList<>();
-client.history(Key.of("public.t", "1")).forEach(each -> authors.add(each.author()));
+        List<String> authors = new ArrayList<>();
+        client.history(Key.of("public.t", "1")).forEach(each -> authors.add(each.author()));
         assertEquals(61, values.size());
         for (int i = 1; i <= 60; i++) {
             assertEquals(i % 3 == 1 ? "DELETED" : "{\"id\":1,\"v\":\"" + i + "\"}", values.get(i));

@@ -18,8 +18,13 @@ record AskingWithEvents(Asking asking) {
     private void manyKeys() throws IOException {
         String one = "{\"batches\":[{\"operations\":[%s]}]}";
         asking.request("batches").expect(200);
-        asking.request("batches").body(one.formatted("{\"key\":\"step-1\",\"value\":\"\"}")).expect(409);
-        asking.request("batches").body(one.formatted("{\"type\":\"delete\",\"table\":\"paid\",\"key\":\"none\"},{\"key\":\"a\",\"value\":\"\"}")).expect(404);
+        asking.request("batches")
+                .body(one.formatted("{\"key\":\"step-1\",\"value\":\"\"}"))
+                .expect(409);
+        asking.request("batches")
+                .body(one.formatted(
+                        "{\"type\":\"delete\",\"table\":\"paid\",\"key\":\"none\"},{\"key\":\"a\",\"value\":\"\"}"))
+                .expect(404);
         asking.request("lookup").expect(200);
         asking.request("lookup").with("table", "_credentials").expect(403);
         asking.request("lookup").with("at", 1_000_000).expect(404);

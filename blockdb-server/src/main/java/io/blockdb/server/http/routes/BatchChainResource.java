@@ -1,19 +1,18 @@
 package io.blockdb.server.http.routes;
 
-import io.blockdb.server.http.HttpForwarder;
-import io.blockdb.server.http.ProblemMapper;
-import io.blockdb.server.node.Node;
-import java.util.concurrent.TimeoutException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.http.HttpForwarder;
 import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.ProblemMapper;
 import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.WriteRequest;
+import io.blockdb.server.node.Node;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
@@ -33,6 +32,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 
 /**
  * Writes batches in order, each only after the one before it, and lets them share their syncs.
@@ -61,7 +62,7 @@ record BatchChainResource(Node node, Executor answers, ServerConfig config, Dura
         List<WriteRequest> requests = WriteRequest.batches(RequestBodyReader.of(ctx), config);
         GuardedStore store = LedgerResolver.store(ctx);
         List<String> ledgers = store.ledgers();
-boolean sharded = ledgers.size() > 1;
+        boolean sharded = ledgers.size() > 1;
         String leader = sharded ? "" : node.otherLeader(ledgers.get(0));
         CompletableFuture<Moment> now = store.read(ReadPoint.NOW);
         CompletableFuture<long[]> written = Task.after(now, answers, () -> {
@@ -122,12 +123,14 @@ boolean sharded = ledgers.size() > 1;
 
     /** Where the written batches begin. Fails if there is none, or if that is not known. */
     private static long[] sequences(List<CompletableFuture<WriteResult>> writes) {
-        return writes.stream()
-                .takeWhile(write -> write.equals(writes.get(0))
-                        || write.handle((done, failure) ->
-                                        failure == null || IN_DOUBT.contains(ErrorCode.of(Task.cause(failure))))
-                                .join())
-                .mapToLong(write -> write.join().commit().sequence())
+        return IntStream.range(0, writes.size())
+                .takeWhile(i -> i == 0 || mayBeWritten(writes.get(i)))
+                .mapToLong(i -> writes.get(i).join().commit().sequence())
                 .toArray();
+    }
+
+    private static boolean mayBeWritten(CompletableFuture<WriteResult> write) {
+        return write.handle((done, failure) -> failure == null || IN_DOUBT.contains(ErrorCode.of(failure)))
+                .join();
     }
 }

@@ -127,7 +127,8 @@ class FollowOperationTest extends FollowFixture {
         mend("cannot change the publication", asBob.apply("--once"));
         says(0, "Recorded 3", asBob.apply("--once"));
         query("DELETE FROM t WHERE id = 1; UPDATE t SET v = " + LONG);
-        says(0, "Recorded 3", asBob.apply("--once"));
+        query("UPDATE t SET v = v || '!'");
+        says(0, "Recorded 5", asBob.apply("--once"));
         says(0, "", cli.set("BLOCKDB_TOKEN", tokens.get(1)).run("put", "2", "{\"v\":\"foreign\"}", "-t", "public.t"));
         query("UPDATE t SET id = id");
         says(0, "repaired 1 row", asBob.apply("--once"));
@@ -306,6 +307,7 @@ class FollowOperationTest extends FollowFixture {
         sync("t");
         erase("public.t", "25");
         query("UPDATE t SET v = 'y' WHERE id < 30");
+        says(1, "took 28 changes", follow("--check"));
         says(0, "was erased", follow("--once"));
         says(0, "10,099 rows in 1 table, except for 1 erased row", follow("--check"));
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.blockdb.client.Key;
 import java.io.StringReader;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -114,7 +115,7 @@ class FollowRowsTest extends FollowFixture {
         says(0, "", cli.run("table", "alter", "public.t", "--require", "id < 10100"));
         says(2, "refuses table 'public.t', key '10100'", follow("--once"));
         has("\"part\":1,\"complete\":false", recorded("commit"));
-        says(0, "The ledger is behind", follow("--check"));
+        says(1, "✗ The ledger is behind, and otherwise matches", follow("--check"));
         says(0, "", cli.run("table", "alter", "public.t", "--require", ""));
         query("UPDATE t SET id = id + 1");
         sync("t");
@@ -196,8 +197,9 @@ class FollowRowsTest extends FollowFixture {
                 query("UPDATE " + table + " SET " + change);
             }
         }
-        says(0, "except for 2 erased rows", follow("--check"));
+        says(1, "erased: table 'public.p', key '7'", follow("--check"));
         says(0, "was erased", follow("--once --repair"));
+        says(0, "except for 2 erased rows", follow("--check"));
         for (String table : List.of("public.t", "public.p")) {
             assertEquals(List.of("ERASED", "DELETED"), history(client, table, "1"));
             assertEquals(List.of("{\"$withheld\":\"erased under an earlier key\"}"), history(client, table, "7"));
@@ -224,6 +226,50 @@ class FollowRowsTest extends FollowFixture {
         client.delete(Key.of("public.t", "2"));
         says(0, "repaired", follow("--once --repair"));
         sync("t");
+    }
+
+    @Test
+    void waitingTransactionsKeepTheirOrderAndUsers() throws Exception {
+        sync("t");
+        query("""
+                DO $$BEGIN FOR i IN 1..60 LOOP
+                    PERFORM pg_logical_emit_message(true, 'blockdb', json_build_object('user', i)::text);
+                    IF i % 3 = 1 THEN DELETE FROM t WHERE id = 1;
+                    ELSE INSERT INTO t VALUES (1, i) ON CONFLICT (id) DO UPDATE SET v = i; END IF;
+                    IF i = 40 THEN INSERT INTO t VALUES (4, 'new'); END IF;
+                    COMMIT;
+                END LOOP; END$$""");
+        client.put(Key.of("public.t", "4"), "in the way");
+        sync("t");
+        List<String> values = history(client, "public.t", "1");
+        List<String> authors = new ArrayList<>();
+        client.history(Key.of("public.t", "1")).forEach(each -> authors.add(each.author()));
+        assertEquals(61, values.size());
+        for (int i = 1; i <= 60; i++) {
+            assertEquals(i % 3 == 1 ? "DELETED" : "{\"id\":1,\"v\":\"" + i + "\"}", values.get(i));
+            assertEquals("/" + i, authors.get(i));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ALTER TABLE t RENAME TO u",
+                "ALTER TABLE t RENAME TO u; CREATE TABLE t (LIKE u INCLUDING ALL)",
+                "CREATE TABLE u (LIKE t INCLUDING ALL) PARTITION BY LIST (id); ALTER TABLE u ATTACH PARTITION t DEFAULT"
+            })
+    @Tag("full")
+    void aNewNameDoesNotBringAnErasedValueBack(String change) throws Exception {
+        sync("t");
+        erase("public.t", "2");
+        query(change + "; UPDATE u SET v = v || '!'");
+        says(0, "Removed", follow("--remove -t t"));
+        has("2=ERASED, 3={\"id\":3,\"v\":\"c!\"}", records(client, "public.t"));
+        says(2, "key '2' would come back under the new name public.u", follow("--once --repair -t u"));
+        assertEquals(0, records(client, "public.u").size());
+        query("UPDATE u SET v = '' WHERE id = 2");
+        client.delete(Key.of("public.t", "2"));
+        sync("u");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.Write;
 import io.blockdb.service.Moment;
 import io.blockdb.text.Sizes;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A moment of the ledger, with the changes that the follower has yet to write in memory above it. */
@@ -21,18 +23,24 @@ final class LedgerOverlay implements RowStore {
     private static final int BYTES_OF_OBJECTS = 64;
 
     private final Moment moment;
-    private final FollowProgress progress;
+    private final RemoteDatabase server;
     private final Map<TableName, NavigableMap<byte[], StoredRow>> tables = new HashMap<>();
     private long bytes;
     private long changes;
+    private long lastCommit;
 
-    LedgerOverlay(Moment moment, FollowProgress progress) {
-        this.progress = progress;
+    LedgerOverlay(RemoteDatabase server, Moment moment) {
+        this.server = server;
         this.moment = moment;
     }
 
     long changes() {
         return changes;
+    }
+
+    /** The LSN of the last commit that is only in memory, or 0. */
+    long lastCommit() {
+        return lastCommit;
     }
 
     @Override
@@ -43,16 +51,21 @@ final class LedgerOverlay implements RowStore {
                     + " of changes. Let the follower catch up");
         }
         List<Write> writes = new ArrayList<>();
+        Map<RowKey, StoredRow> below = StoredRow.readAll(
+                server,
+                moment.cut(),
+                part.keysToRead().filter(key -> !changed(key.table()).containsKey(key.bytes())));
+        Function<RowKey, StoredRow> known =
+                key -> changed(key.table()).getOrDefault(key.bytes(), below.getOrDefault(key, StoredRow.ABSENT));
         for (RowWrite row : part.rows()) {
-            progress.showBacklog(changes + writes.size());
-            StoredRow stored = get(row.key());
-            Write write = row.resolve(stored, row.origin().equals(row.key()) ? stored : get(row.origin()), new Notes());
+            Write write = row.resolve(known.apply(row.key()), known.apply(row.origin()), new Notes());
             if (write != null) {
                 writes.add(write);
             }
         }
         writes.forEach(write -> changed(write.table()).put(write.key(), StoredRow.of(0, write.value())));
         changes += writes.size();
+        lastCommit = writes.isEmpty() ? lastCommit : part.lsn();
     }
 
     private NavigableMap<byte[], StoredRow> changed(TableName table) {
@@ -62,9 +75,7 @@ final class LedgerOverlay implements RowStore {
     @Override
     public StoredRow get(RowKey key) throws IOException {
         StoredRow row = changed(key.table()).get(key.bytes());
-        return row != null
-                ? row
-                : StoredRow.readQuickly(moment, key, moment.cut().hasShards());
+        return row != null ? row : StoredRow.read(moment, key);
     }
 
     @Override

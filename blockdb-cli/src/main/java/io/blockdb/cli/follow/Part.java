@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A transaction or a comparison, or as much of one as fits into a batch. It gets a record in the table of transactions.
@@ -55,6 +56,11 @@ record Part(
         return weight;
     }
 
+    /** The records that decide what is written. */
+    Stream<RowKey> keysToRead() {
+        return Stream.concat(rows.stream().map(RowWrite::key), rows.stream().map(RowWrite::origin));
+    }
+
     /** {@code EPOCH/LSN/PART} in fixed width, so that keys have the order of the log. */
     String key() {
         return padded(position.state().epoch(), 4) + "/"
@@ -66,7 +72,7 @@ record Part(
         return "0".repeat(Math.max(0, width - digits.length())) + digits;
     }
 
-    byte[] toJson(List<RowKey> written, Notes all) {
+    byte[] toJson(Set<RowKey> written, Notes all) {
         return JsonTree.write(json -> {
             json.writeStringField("kind", kind);
             for (Map.Entry<String, String> detail : new TreeMap<>(details).entrySet()) {

@@ -372,6 +372,8 @@ class FollowIT {
     private void catchUp(String what, String script) throws Exception {
         int seconds = 20;
         long before = Long.parseLong(query("SELECT count(*) FROM pgbench_history"));
+        server.signal("STOP"); // Its background work would slow pgbench down.
+        try {
         postgres.pgbench(
                 "-n",
                 "-s",
@@ -382,6 +384,9 @@ class FollowIT {
                 Integer.toString(seconds),
                 "-f",
                 Files.writeString(temp.resolve("script.sql"), script).toString());
+} finally {
+server.signal("CONT");
+}
         long made = Long.parseLong(query("SELECT count(*) FROM pgbench_history")) - before;
         double taken = finish("--once");
         FollowFixture.has("Recorded " + CountFormat.format(4 * made), said());

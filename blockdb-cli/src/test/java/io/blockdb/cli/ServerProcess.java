@@ -141,4 +141,9 @@ final class ServerProcess implements AutoCloseable {
     public void close() {
         kill();
     }
+
+    /** Sends a signal, such as {@code STOP}. */
+    void signal(String name) throws IOException, InterruptedException {
+        assertEquals(0, new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start().waitFor());
+    }
 }

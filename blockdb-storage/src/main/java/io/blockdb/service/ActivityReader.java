@@ -30,7 +30,11 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
         /** The cut of a past moment. A time before the first block gives that block, which has no entry of a client. */
         Cut cutOf(ReadPoint at) throws IOException;
 
-        /** A page of each ledger, which has so many entries left to read. */
+        /**
+         * Reads a page of each ledger.
+         *
+         * @param remaining for each ledger, the number of entries that are not read yet
+         */
         List<Part> pages(Cut from, Cut to, ActivityQuery query, List<Long> remaining) throws IOException;
     }
 

@@ -41,10 +41,23 @@ final class LedgerProver implements Prover {
     /** Null without shards. */
     private final @Nullable NodeShards shards;
 
+    /** How many members sign cosigned evidence. */
+    private final int signatures;
+
     LedgerProver(Node node, @Nullable NodeShards shards, boolean catchesUp) {
+        this(node, shards, catchesUp, ProofService.ALL_SIGNATURES);
+    }
+
+    private LedgerProver(Node node, @Nullable NodeShards shards, boolean catchesUp, int signatures) {
         this.shards = shards;
         this.node = node;
         this.catchesUp = catchesUp;
+        this.signatures = signatures;
+    }
+
+    /** The same prover for a caller that requires only some members to sign its evidence. */
+    LedgerProver requiring(int required) {
+        return new LedgerProver(node, shards, catchesUp, required);
     }
 
     @Override

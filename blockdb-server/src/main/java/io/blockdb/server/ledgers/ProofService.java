@@ -49,6 +49,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread. Calls block.
  */
 public final class ProofService {
+    /** As a number of signatures: those of a majority, and of every other member that answers in time. */
+    public static final int ALL_SIGNATURES = Integer.MAX_VALUE;
+
     /** A replica may have to read blocks back before it signs them. */
     private static final Duration PATIENCE = Duration.ofSeconds(40);
 
@@ -264,6 +267,11 @@ public final class ProofService {
                 : provers.service().call(shard, call);
     }
 
+    /** The calls between members carry no number, so the replica of another member collects all signatures. */
+    private <R> R ask(int shard, int signatures, ShardService.Call<Prover, R> call) throws IOException {
+        return ask(shard, prover -> call.on(prover instanceof LedgerProver here ? here.requiring(signatures) : prover));
+    }
+
     /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
     public List<Prover.Signed> checkpoints(boolean cosigned) throws IOException {
         ShardService.Call<Integer, Prover.Signed> sign = shard -> ask(shard, prover -> prover.checkpoint(cosigned));
@@ -290,12 +298,16 @@ public final class ProofService {
         return bundle;
     }
 
-    /** The evidence of the batch that the caller has written with a request id, or null if there is none. */
-    public @Nullable WriteProof ofRequest(LedgerTarget home, Author onBehalfOf, byte[] requestId, boolean cosigned)
+    /**
+     * The evidence of the batch that the caller has written with a request id, or null if there is none.
+     *
+     * @param signatures how many members the caller requires to sign
+     */
+    public @Nullable WriteProof ofRequest(LedgerTarget home, Author onBehalfOf, byte[] requestId, int signatures)
             throws IOException {
         Caller caller = Task.await(home.guard().current(Consistency.LINEARIZABLE, 0));
         String author = onBehalfOf.through(caller.id()).toString();
-        WriteProof batch = ask(home.shard(), prover -> prover.ofRequest(author, requestId, cosigned))
+        WriteProof batch = ask(home.shard(), signatures, prover -> prover.ofRequest(author, requestId, signatures > 1))
                 .orElse(null);
         if (batch == null) {
             return null;
@@ -305,17 +317,17 @@ public final class ProofService {
         if (node.shards() == null || !last.isOf(TRANSACTIONS)) {
             return batch;
         }
-        WriteProof all = ofTransaction(home.guard(), new String(last.key(), StandardCharsets.UTF_8), cosigned);
+        WriteProof all = ofTransaction(home.guard(), new String(last.key(), StandardCharsets.UTF_8), signatures);
         return all == null ? null : new WriteProof(all.parts(), part.outcome(), all.salts());
     }
 
     /** The evidence of a transaction that the caller has committed, or null if there is none. */
-    public @Nullable WriteProof ofTransaction(AccessGuard guard, String id, boolean cosigned) throws IOException {
+    public @Nullable WriteProof ofTransaction(AccessGuard guard, String id, int signatures) throws IOException {
         List<Bundle.Part> parts = new ArrayList<>();
         List<byte @Nullable []> salts = new ArrayList<>();
         for (int shard : completed(id)) {
             WriteProof part =
-                    ask(shard, prover -> prover.ofTransaction(id, cosigned)).orElse(null);
+                    ask(shard, signatures, prover -> prover.ofTransaction(id, signatures > 1)).orElse(null);
             if (part == null) {
                 return null;
             }

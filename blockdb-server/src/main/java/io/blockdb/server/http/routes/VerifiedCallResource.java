@@ -91,12 +91,12 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
             throw HttpProblem.invalid("give request_id for a batch or tx_id for a transaction, not both");
         }
         AccessGuard guard = HttpArguments.guard(ctx);
-        boolean cosigned = HttpArguments.flag(ctx, "cosigned");
+        int signatures = HttpArguments.flag(ctx, "cosigned") ? ProofService.ALL_SIGNATURES : 1;
         LedgerTarget home = new LedgerTarget(guard, ledger == null ? 0 : LedgerResolver.shardOf(ctx, ledger), false);
         RequestMemory.of(ctx).awaitTurn();
         WriteProof found = request != null
-                ? proofs.ofRequest(home, body.onBehalfOf(), WriteResource.requestId("request_id", request), cosigned)
-                : transaction == null ? null : proofs.ofTransaction(guard, transaction, cosigned);
+                ? proofs.ofRequest(home, body.onBehalfOf(), WriteResource.requestId("request_id", request), signatures)
+                : transaction == null ? null : proofs.ofTransaction(guard, transaction, signatures);
         WriteProof proof = found == null ? null : proofs.endorsements().of(found, LedgerResource.wanted(ctx));
         Bundle.Part start = proof == null ? null : proofs.start(home, proof);
         HttpReplies.large(ctx, json -> {

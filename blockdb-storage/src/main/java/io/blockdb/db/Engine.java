@@ -7,6 +7,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.db.commit.BlockAppender;
+import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
@@ -14,6 +15,7 @@ import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,10 +35,12 @@ import org.jspecify.annotations.Nullable;
 public final class Engine {
     private final LedgerState state;
     private final BlockAppender appender;
+    private final Supplier<SigningService> signing;
 
-    Engine(LedgerState state, BlockAppender appender) {
+    Engine(LedgerState state, BlockAppender appender, Supplier<SigningService> signing) {
         this.state = state;
         this.appender = appender;
+        this.signing = signing;
     }
 
     LedgerState state() {
@@ -197,6 +201,11 @@ public final class Engine {
      */
     public LedgerCursor blocksFrom(long height) throws IOException {
         return state.blocksFrom(height);
+    }
+
+    /** The block of an entry, from the cache of the receipts. It may lack the values that have their own frames. */
+    public LedgerBlock bodyOf(long sequence) throws IOException {
+        return signing.get().bodyOf(sequence);
     }
 
     /** Whether the ledger has entries that erase values. */

@@ -45,8 +45,11 @@ final class DiskUncachedFile implements UncachedFile {
     private final FileIdentity identity;
 
     private final int block;
-    private final ByteBuffer memory;
-    private final ByteBuffer window;
+
+    /** Null after {@link #dropWindow}. Then another file may be using the memory of {@link #window}. */
+    private @Nullable ByteBuffer memory;
+
+    private ByteBuffer window;
     private FileChannel channel;
     private boolean closed;
 
@@ -98,7 +101,7 @@ final class DiskUncachedFile implements UncachedFile {
         return new BufferedFallback(DiskReadableFile.open(file));
     }
 
-    /** Finding a file's store reads the table of mounts, and each signature opens the same file again. */
+    /** Finding a file's store reads the table of mounts, and a reader opens the same anchor again and again. */
     private static FileStore storeOf(FileIdentity identity) throws IOException {
         Map.Entry<FileIdentity, FileStore> known = lastStore;
         if (known == null || !known.getKey().equals(identity)) {
@@ -179,6 +182,13 @@ final class DiskUncachedFile implements UncachedFile {
 
     /** Fills the window, starting at the block that contains a position. The caller wants {@code length} bytes. */
     private void fill(long position, int length) throws IOException {
+        if (memory == null) {
+            if (!FileIdentity.of(file).equals(identity)) {
+                throw new IOException("replaced by another file while it was open");
+            }
+            memory = memory();
+            window = memory.alignedSlice(block);
+        }
         windowStart = position & -block;
         windowLength = 0;
         long wanted = Math.max(readAhead, position - windowStart + length);
@@ -209,6 +219,16 @@ final class DiskUncachedFile implements UncachedFile {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
+        }
+    }
+
+    @Override
+    public void dropWindow() {
+        windowLength = 0;
+        readAhead = FIRST_READ;
+        if (memory != null) {
+            keep(memory);
+            memory = null;
         }
     }
 
@@ -245,9 +265,8 @@ final class DiskUncachedFile implements UncachedFile {
     public void close() throws IOException {
         if (!closed) {
             closed = true;
-            windowLength = 0;
+            dropWindow();
             channel.close();
-            keep(memory);
         }
     }
 

@@ -8,4 +8,10 @@ package io.blockdb.io;
 public interface UncachedFile extends ReadableFile {
     /** Whether reads really go to the disk. False if the file system does not allow it, and reads are normal ones. */
     boolean isDirect();
+
+    /**
+     * Forgets what was read ahead, and frees its memory. The next direct read goes to the disk, and fails if the file has
+     * lost its name.
+     */
+    default void dropWindow() {}
 }

@@ -37,12 +37,19 @@ final class CurrentSegmentReader implements Closeable {
         return current;
     }
 
-    @Override
-    public void close() throws IOException {
+    /** Leaves the current segment to the caller, who must close it. Null if there is none. */
+    @Nullable
+    Segment detach() {
         SegmentReader current = reader;
         reader = null;
+        return current == null ? null : current.segment();
+    }
+
+    @Override
+    public void close() throws IOException {
+        Segment current = detach();
         if (current != null) {
-            current.segment().close();
+            current.close();
         }
     }
 }

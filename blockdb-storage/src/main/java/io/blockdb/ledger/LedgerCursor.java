@@ -158,6 +158,10 @@ public final class LedgerCursor implements Closeable {
 
     @Override
     public void close() throws IOException {
+        Segment uncached = fromDisk ? reader.detach() : null;
+        if (uncached != null) {
+            pool.keepUncached(uncached);
+        }
         reader.close();
     }
 }

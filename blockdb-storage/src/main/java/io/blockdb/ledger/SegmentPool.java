@@ -40,6 +40,10 @@ final class SegmentPool implements AutoCloseable {
 
     private boolean closed;
 
+    /** The segment that {@link #keepUncached} has kept open, or null. */
+    @GuardedBy("this")
+    private @Nullable Segment uncached;
+
     SegmentPool(FileSystem fileSystem, Path directory, int openMax, long last) {
         this.fileSystem = fileSystem;
         this.directory = directory;
@@ -125,12 +129,37 @@ final class SegmentPool implements AutoCloseable {
 
     /**
      * Opens a segment for use by the caller only. Its reads go to the disk if the file system allows it. The caller
-     * must close it.
+     * must close it, or give it to {@link #keepUncached}.
      */
     Segment openUncached(long number) throws IOException {
+        synchronized (this) {
+            Segment kept = uncached;
+            if (kept != null && kept.number() == number && number == last) {
+                uncached = null;
+                return kept;
+            }
+        }
         Segment segment = Segment.openUncached(fileSystem, directory, number);
         segment.retire();
         return segment;
+    }
+
+    /** Keeps the last segment open for the next {@link #openUncached}, which saves a read from the disk. Closes any other. */
+    synchronized void keepUncached(Segment segment) throws IOException {
+        closeUncached();
+        uncached = segment;
+        segment.file().dropWindow();
+        if (closed || segment.number() != last || !segment.isDirect()) {
+            closeUncached();
+        }
+    }
+
+    private synchronized void closeUncached() throws IOException {
+        Segment kept = uncached;
+        uncached = null;
+        if (kept != null) {
+            kept.close();
+        }
     }
 
     private synchronized Segment openAndAcquire(long number) throws IOException {
@@ -156,6 +185,7 @@ final class SegmentPool implements AutoCloseable {
 
     /** See {@link LedgerFileStats#install}. */
     void install(long number, ThinFileWriter writer, Consumer<IOException> undecided) throws IOException {
+        closeUncached();
         if (!fileSystem.protectsOpenFiles()) {
             writer.install(undecided);
             return;
@@ -261,5 +291,6 @@ final class SegmentPool implements AutoCloseable {
             segment.retire();
         }
         open.clear();
+        closeUncached();
     }
 }

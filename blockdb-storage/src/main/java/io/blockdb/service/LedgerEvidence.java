@@ -99,7 +99,9 @@ public record LedgerEvidence(BlockDb db, Task<Checkpoint> checkpoints, boolean c
 
     private WriteProof batchEndingAt(long sequence) throws IOException {
         Receipt last = receipt(sequence);
-        LedgerBlock block = block(last.height());
+        LedgerBlock body = db.engine().bodyOf(sequence);
+        // No cache may hold a salt, because it can be erased.
+        LedgerBlock block = body.hasSaltedValues() ? block(last.height()) : body;
         Bundle.Part part;
         try {
             part = Bundle.Part.ofBatch(last, leaves(block));
@@ -141,7 +143,7 @@ public record LedgerEvidence(BlockDb db, Task<Checkpoint> checkpoints, boolean c
 
     /** The part of a bundle that ends with the receipt of an entry in {@code _tx}. */
     public Bundle.Part part(Receipt outcome) throws IOException {
-        LedgerBlock block = block(outcome.height());
+        LedgerBlock block = db.engine().bodyOf(outcome.sequence());
         try {
             return Bundle.Part.of(outcome, leaves(block));
         } catch (MalformedException e) {

@@ -117,6 +117,13 @@ public final class SegmentFile implements UncachedFile {
     }
 
     @Override
+    public void dropWindow() {
+        if (current.data instanceof UncachedFile data) {
+            data.dropWindow();
+        }
+    }
+
+    @Override
     public int read(long offset, byte[] target, int at, int length) throws IOException {
         return read(offset, target, at, length, () -> false);
     }

@@ -326,8 +326,8 @@ public final class ProofService {
         List<Bundle.Part> parts = new ArrayList<>();
         List<byte @Nullable []> salts = new ArrayList<>();
         for (int shard : completed(id)) {
-            WriteProof part =
-                    ask(shard, signatures, prover -> prover.ofTransaction(id, signatures > 1)).orElse(null);
+            WriteProof part = ask(shard, signatures, prover -> prover.ofTransaction(id, signatures > 1))
+                    .orElse(null);
             if (part == null) {
                 return null;
             }

@@ -49,6 +49,7 @@ final class Checkpointer {
     private final KeyFiles files;
     private final LocalAnchor memory;
     private final SigningLock lock;
+    private final ReceiptBlockCache cache;
 
     /** Whether the anchor was read. Guarded by {@link #lock}. */
     private boolean remembered;
@@ -62,6 +63,8 @@ final class Checkpointer {
     /** The newest checkpoint that this object has signed itself. */
     private volatile @Nullable Checkpoint signedHere;
 
+    private volatile @Nullable LedgerKeys lastKeys;
+
     /**
      * A checkpoint that was signed and recorded in the anchor.
      *
@@ -74,11 +77,17 @@ final class Checkpointer {
     }
 
     /** @param replication null if this database signs nothing */
-    Checkpointer(OpenLedger open, Options options, DataDirectory directory, @Nullable Replication replication) {
+    Checkpointer(
+            OpenLedger open,
+            Options options,
+            DataDirectory directory,
+            @Nullable Replication replication,
+            ReceiptBlockCache cache) {
         this.open = open;
         this.ledger = open.ledger();
         this.options = options;
         this.replication = replication;
+        this.cache = cache;
         this.files = KeyFiles.of(directory, options);
         this.lock = new SigningLock(files.signers());
         this.memory = LocalAnchor.of(directory, options);
@@ -92,12 +101,15 @@ final class Checkpointer {
     /** The ledger's keys as readers see them. */
     LedgerKeys keys() throws IOException {
         Set<String> others = replication == null ? Set.of() : replication.otherNodes();
-        return LedgerKeys.read(
+        LedgerKeys keys = LedgerKeys.read(
                 open,
                 key -> others.isEmpty()
                         || key.node().equals(options.nodeName())
                         || files.has(key.key().keyId())
-                        || (!others.contains(key.node()) && files.outsideWith(key.key()) != null));
+                        || (!others.contains(key.node()) && files.outsideWith(key.key()) != null),
+                lastKeys);
+        lastKeys = keys;
+        return keys;
     }
 
     /** As {@link #keys}, after the signers have said which keys they have. */
@@ -432,7 +444,7 @@ final class Checkpointer {
             open.sync();
         }
         ReadBackVerifier checked = readBackBehind(before);
-        if (!checked.advance(blocks, SLICE_BYTES)) {
+        if (!checked.advance(blocks, SLICE_BYTES, cache)) {
             return null;
         }
         Hash root = checked.root();

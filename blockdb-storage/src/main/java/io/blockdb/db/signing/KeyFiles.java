@@ -48,17 +48,22 @@ public final class KeyFiles {
     private final Path directory;
     private volatile @Nullable Path given;
     private final @Nullable ExternalSigner signer;
-    private final @Nullable ExternalSigner previous;
+    private final List<ExternalSigner> signers;
 
     /** The text that was read last, and its key. The file is read for each signature, but parsing takes a millisecond. */
     private volatile Map.@Nullable Entry<String, SigningKey> parsed;
+
+    /** The last result of {@link #verifierKey}. */
+    private volatile Map.@Nullable Entry<SigningKey, VerifierKey> derived;
 
     private KeyFiles(Path directory, Options options) {
         this.fileSystem = options.environment().fileSystem();
         this.directory = directory;
         this.given = options.signingKey();
         this.signer = outside(options.signer(), options);
-        this.previous = outside(options.previousSigner(), options);
+        this.signers = Stream.of(signer, outside(options.previousSigner(), options))
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     private static @Nullable ExternalSigner outside(@Nullable KeyHolder holder, Options options) {
@@ -94,6 +99,18 @@ public final class KeyFiles {
         return configured != null && configured.verifierKey(key.origin()).equals(key);
     }
 
+    /** As {@link SigningKey#verifierKey}, without testing the same public key for every signature. */
+    VerifierKey verifierKey(SigningKey key, Origin origin) {
+        Map.Entry<SigningKey, VerifierKey> known = derived;
+        if (known == null
+                || !known.getKey().equals(key)
+                || !known.getValue().origin().equals(origin)) {
+            known = Map.entry(key, key.verifierKey(origin));
+            derived = known;
+        }
+        return known.getValue();
+    }
+
     /** The configured signer, or null. */
     @Nullable
     ExternalSigner signer() {
@@ -102,7 +119,7 @@ public final class KeyFiles {
 
     /** The signer and the previous signer, as far as they are configured. */
     List<ExternalSigner> signers() {
-        return Stream.of(signer, previous).filter(Objects::nonNull).toList();
+        return signers;
     }
 
     /** Asks the signers for their public keys, unless they have told them. */
@@ -195,7 +212,7 @@ public final class KeyFiles {
      */
     SigningKey read(String keyId, Origin origin) throws IOException {
         SigningKey key = read(path(keyId));
-        String found = key.verifierKey(origin).keyId();
+        String found = verifierKey(key, origin).keyId();
         if (!found.equals(keyId)) {
             throw new CannotSignException(path(keyId) + " contains a different key than its name says: its id would be "
                     + found + ". Restore the file from a backup.");

@@ -39,7 +39,11 @@ final class LedgerKeys {
     private final List<LedgerKey> keys;
     private final Set<String> own;
 
-    private LedgerKeys(List<LedgerKey> keys, Set<String> own) {
+    /** The sequences of the entries that the keys were made from. */
+    private final List<Long> sequences;
+
+    private LedgerKeys(List<LedgerKey> keys, Set<String> own, List<Long> sequences) {
+        this.sequences = sequences;
         this.keys = keys;
         this.own = own;
     }
@@ -48,8 +52,9 @@ final class LedgerKeys {
      * Reads the visible keys from the index, or from the whole ledger if the index cannot be read.
      *
      * @param owner which keys belong to this node
+     * @param before an earlier result, or null. If the table still has the same entries, they are not parsed again
      */
-    static LedgerKeys read(OpenLedger open, Owner owner) throws IOException {
+    static LedgerKeys read(OpenLedger open, Owner owner, @Nullable LedgerKeys before) throws IOException {
         long end = open.entries();
         List<Entry> entries;
         try {
@@ -57,18 +62,25 @@ final class LedgerKeys {
         } catch (IndexBehindException e) {
             entries = walked(open, end);
         }
-        Map<String, LedgerKey> keys = new LinkedHashMap<>();
         entries.sort(Comparator.comparingLong(Entry::sequence));
-        for (Entry entry : entries) {
-            add(keys, open.ledger(), entry);
-        }
+        List<Long> sequences = entries.stream().map(Entry::sequence).toList();
+        List<LedgerKey> keys =
+                before != null && before.sequences.equals(sequences) ? before.keys : parse(open.ledger(), entries);
         Set<String> own = new HashSet<>();
-        for (LedgerKey key : keys.values()) {
+        for (LedgerKey key : keys) {
             if (owner.owns(key)) {
                 own.add(key.key().keyId());
             }
         }
-        return new LedgerKeys(List.copyOf(keys.values()), own);
+        return new LedgerKeys(keys, own, sequences);
+    }
+
+    private static List<LedgerKey> parse(Ledger ledger, List<Entry> entries) throws IOException {
+        Map<String, LedgerKey> keys = new LinkedHashMap<>();
+        for (Entry entry : entries) {
+            add(keys, ledger, entry);
+        }
+        return List.copyOf(keys.values());
     }
 
     /** Tells the keys of this node from those of other nodes that keep the same ledger. */

@@ -27,6 +27,9 @@ final class ReadBackVerifier {
     /** So few blocks are read with a small buffer. */
     private static final int FEW_BLOCKS = 32;
 
+    /** The most bytes of blocks that stay in memory until the next signature. */
+    private static final int OFFERED_BYTES = 64 << 10;
+
     private final Ledger ledger;
     private final ErasedValues erased;
     private final MerkleTree tree;
@@ -78,10 +81,12 @@ final class ReadBackVerifier {
      *
      * @param blocks stop when this many blocks were read back
      * @param bytesMax stop earlier, after about this many bytes
+     * @param cache gets the newest blocks, because their writers may wait for receipts
      * @return whether {@code blocks} was reached
      * @throws CorruptionException if the data on disk is damaged
      */
-    boolean advance(long blocks, long bytesMax) throws IOException {
+    boolean advance(long blocks, long bytesMax, ReceiptBlockCache cache) throws IOException {
+        List<LedgerBlock> offered = new ArrayList<>();
         long bytes = 0;
         try (LedgerCursor cursor = ledger.blocksFrom(point).fromDisk()) {
             if (blocks - tree.size() <= FEW_BLOCKS) {
@@ -97,8 +102,12 @@ final class ReadBackVerifier {
                 tree.append(block.hash());
                 point = cursor.point();
                 bytes += block.frameLength();
+                if (blocks - tree.size() < FEW_BLOCKS && bytes <= OFFERED_BYTES && !block.hasSaltedValues()) {
+                    offered.add(block);
+                }
             }
         }
+        cache.offer(offered);
         return tree.size() >= blocks;
     }
 

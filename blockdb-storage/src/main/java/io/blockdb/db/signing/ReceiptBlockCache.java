@@ -4,8 +4,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * tree over their entries. For a block of a thousand entries, reading it takes about three times as long as the rest of
  * a receipt, and hashing it about fifty times.
  *
- * <p>Values with their own frames are not cached, so no erased value stays in memory. Both caches are limited in bytes.
+ * <p>Values with a salt are not cached, so no erased value stays in memory. Both caches are limited in bytes.
  * A block that would take more than a quarter of its cache is not cached.
  *
  * <p>Threading: any thread.
@@ -39,7 +41,10 @@ final class ReceiptBlockCache {
     @GuardedBy("this")
     private final TreeMap<Long, CachedBlock> bySequence = new TreeMap<>();
 
-    /** A block without the values that have their own frames. */
+    @GuardedBy("this")
+    private final List<LedgerBlock> offered = new ArrayList<>();
+
+    /** A block that may lack the values that have their own frames. */
     record CachedBlock(LedgerBlock block, EntryTree tree) {
         private long firstSequence() {
             return block.header().firstSequence();
@@ -106,12 +111,30 @@ final class ReceiptBlockCache {
         if (known != null) {
             return known;
         }
-        LedgerBlock block = ledger.bodyOfSequence(sequence);
+        LedgerBlock block = takeOffered(sequence);
+        if (block == null) {
+            block = ledger.bodyOfSequence(sequence);
+        }
         int bytes = block.settle();
         EntryTree tree = tree(block.header().firstSequence());
         CachedBlock kept = new CachedBlock(block, tree == null ? EntryTree.of(block) : tree);
         keep(kept, bytes);
         return kept;
+    }
+
+    /** Takes over blocks that were just read back, and have no erasable value. Only a request moves one into the cache. */
+    synchronized void offer(List<LedgerBlock> readBack) {
+        offered.clear();
+        offered.addAll(readBack);
+    }
+
+    private synchronized @Nullable LedgerBlock takeOffered(long sequence) {
+        for (int i = 0; i < offered.size(); i++) {
+            if (offered.get(i).holds(sequence)) {
+                return offered.remove(i);
+            }
+        }
+        return null;
     }
 
     private synchronized @Nullable CachedBlock find(long sequence) {

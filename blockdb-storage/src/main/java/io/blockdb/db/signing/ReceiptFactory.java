@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReceiptFactory {
     private final OpenLedger open;
     private final Ledger ledger;
-    private final ReceiptBlockCache blocks;
+    final ReceiptBlockCache blocks;
 
     public ReceiptFactory(OpenLedger open) {
         this.open = open;

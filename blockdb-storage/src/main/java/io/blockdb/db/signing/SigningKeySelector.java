@@ -191,7 +191,7 @@ final class SigningKeySelector {
             return null;
         }
         Origin origin = keys.origin();
-        String keyId = secret.verifierKey(origin).keyId();
+        String keyId = files.verifierKey(secret, origin).keyId();
         LedgerKey key = keys.find(keyId);
         if (key == null) {
             throw new CannotSignException(

@@ -15,6 +15,7 @@ import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.OpenLedger;
+import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
@@ -64,8 +65,8 @@ public final class SigningService {
         this.open = open;
         this.options = options;
         this.replication = replication;
-        this.checkpointer = new Checkpointer(open, options, directory, replication);
         this.receipts = new ReceiptFactory(open);
+        this.checkpointer = new Checkpointer(open, options, directory, replication, receipts.blocks);
         this.rotator = new KeyRotator(open, writes, checkpointer, receipts, options);
         this.periodic = replication != null && !options.readOnly() && options.checkpointIntervalMillis() > 0;
         this.duty = duties.add(new Duty("signing", "signing checkpoints", this::signNewBlocks)
@@ -161,6 +162,11 @@ public final class SigningService {
     /** As {@link ReceiptFactory#of}. */
     public Receipt receipt(long sequence, Checkpoint covering) throws IOException {
         return receipts.of(sequence, covering);
+    }
+
+    /** As {@code Engine.bodyOf}. */
+    public LedgerBlock bodyOf(long sequence) throws IOException {
+        return receipts.blocks.of(sequence).block();
     }
 
     /** A checkpoint that covers an entry. */

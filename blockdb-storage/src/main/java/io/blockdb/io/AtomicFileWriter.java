@@ -17,6 +17,19 @@ public final class AtomicFileWriter {
     public static void write(
             FileSystem fileSystem, Path directory, String name, String temporaryName, byte[] bytes, int length)
             throws IOException {
+        write(fileSystem, directory, name, temporaryName, bytes, length, false);
+    }
+
+    /** @param keepTime whether the new file gets the modification time of the old one, which must exist then */
+    public static void write(
+            FileSystem fileSystem,
+            Path directory,
+            String name,
+            String temporaryName,
+            byte[] bytes,
+            int length,
+            boolean keepTime)
+            throws IOException {
         Path temporary = directory.resolve(temporaryName);
         if (fileSystem.exists(temporary)) {
             fileSystem.delete(temporary);
@@ -24,6 +37,9 @@ public final class AtomicFileWriter {
         try (WritableFile file = fileSystem.create(temporary)) {
             file.write(0, bytes, 0, length);
             file.sync();
+        }
+        if (keepTime) {
+            fileSystem.copyModifiedTime(directory.resolve(name), temporary);
         }
         fileSystem.rename(temporary, directory.resolve(name));
         fileSystem.syncDirectory(directory);

@@ -93,6 +93,15 @@ public final class DiskFileSystem implements FileSystem {
     }
 
     @Override
+    public void copyModifiedTime(Path from, Path to) throws IOException {
+        try {
+            Files.setLastModifiedTime(to, Files.getLastModifiedTime(from));
+        } catch (FileSystemException e) {
+            LOG.debug("{} cannot get the time of {}: {}", to, from, e.toString());
+        }
+    }
+
+    @Override
     public void limitAccess(Path path, Path model) throws IOException {
         if (!Windows.IS_HOST) {
             int allowed = (int) Files.getAttribute(model, "unix:mode") | ~077;

@@ -36,6 +36,9 @@ public interface FileSystem {
     /** Gives a file the owner, group and mode of the one that it will replace, if the file system has those. */
     default void copyAccess(Path from, Path to) throws IOException {}
 
+    /** Gives a file the modification time of another one, if the file system allows that. */
+    default void copyModifiedTime(Path from, Path to) throws IOException {}
+
     /** Takes from group and others the rights that they lack in {@code model}, if the file system has modes. */
     default void limitAccess(Path path, Path model) throws IOException {}
 

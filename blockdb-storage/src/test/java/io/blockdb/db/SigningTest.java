@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
@@ -76,7 +77,7 @@ class SigningTest {
             put(db, 3, 40);
             Checkpoint second = db.checkpoint();
             assertEquals(41, second.treeSize());
-            assertEquals(second.note(), new String(disk.content(ANCHOR), UTF_8));
+            assertEquals(second, AnchorFormat.readUnverified(disk, KEYS));
         }
     }
 

@@ -72,6 +72,9 @@ final class FilesAudit {
                 damages.add(new Failure(file, 0, -1, String.valueOf(one.problem())));
                 continue;
             }
+            for (int page : one.invalidPages()) {
+                damages.note("Page " + page + " of " + file + " is damaged or half written, so its copy was used.");
+            }
             LedgerId of = anchored.origin().ledgerId();
             Checkpoint newest = anchored.newest();
             if (newest != null) {

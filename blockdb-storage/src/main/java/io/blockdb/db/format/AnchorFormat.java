@@ -12,6 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collections;
+import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The file is written under a temporary name ({@code .tmp}), synced, renamed, and its directory synced, before any
  * caller gets the signature. So a torn file is never read. It needs no checksum, because it is signed. At most 64 KiB.
  *
- * <p>History: 1, BlockDB 0.1.
+ * <p>That is version 1. While a database signs again and again, the file has version 2, {@link AnchorSlots}.
  */
 public final class AnchorFormat {
     /** Name of the file in the directory of the keys. */
@@ -40,6 +42,8 @@ public final class AnchorFormat {
 
     /** The most bytes that are read. */
     public static final int LENGTH_MAX = 64 << 10;
+
+    private static final int READS_MAX = 5;
 
     private AnchorFormat() {}
 
@@ -59,8 +63,22 @@ public final class AnchorFormat {
         }
     }
 
-    /** @throws MalformedException if the file is too long to be an anchor */
+    /**
+     * Reads the whole file. If a page is invalid, it reads again, because another thread or process may be writing it.
+     *
+     * @throws MalformedException if the file is too long to be an anchor
+     */
     public static byte[] read(FileSystem fileSystem, Path path) throws IOException, MalformedException {
+        byte[] bytes = readOnce(fileSystem, path);
+        for (int reads = 1;
+                reads < READS_MAX && !AnchorSlots.invalidPages(bytes).isEmpty();
+                reads++) {
+            bytes = readOnce(fileSystem, path);
+        }
+        return bytes;
+    }
+
+    private static byte[] readOnce(FileSystem fileSystem, Path path) throws IOException, MalformedException {
         try (ReadableFile file = fileSystem.openUncached(path)) {
             long size = file.size();
             if (size > LENGTH_MAX) {
@@ -83,7 +101,12 @@ public final class AnchorFormat {
         return newest.note().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The number in the second line, without parsing the rest; 0 if there is none. */
+    /** The note that counts in an anchor of either version. */
+    public static byte[] note(byte[] file) throws MalformedException {
+        return Collections.max(AnchorSlots.notes(file), Comparator.comparingLong(AnchorFormat::statedSize));
+    }
+
+    /** The number in the second line of a note, without parsing the rest; 0 if there is none. */
     public static long statedSize(byte[] bytes) {
         int at = 0;
         while (at < bytes.length && bytes[at] != '\n') {
@@ -109,7 +132,8 @@ public final class AnchorFormat {
      *
      * @throws MalformedException if it is not an anchor
      */
-    public static AnchorContent parse(byte[] bytes) throws MalformedException {
+    public static AnchorContent parse(byte[] file) throws MalformedException {
+        byte[] bytes = note(file);
         String text = new String(bytes, StandardCharsets.UTF_8);
         int firstLine = text.indexOf('\n');
         if (firstLine > 0 && text.startsWith("\n0\n", firstLine)) {

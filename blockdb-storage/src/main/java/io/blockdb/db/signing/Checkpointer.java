@@ -400,6 +400,14 @@ final class Checkpointer {
         memory.requireReachable();
     }
 
+    /** Leaves the anchor as a plain note, which people and older releases can read. */
+    void leaveAnchorPlain() throws IOException {
+        if (!memory.leavePlain()) {
+            SignedCheckpoint unused =
+                    newest(); // The first look at the anchor checks it, and writes it as a plain note.
+        }
+    }
+
     /** Approximate number of bytes to read back before a checkpoint can cover all writes completed before the call. */
     long bytesToReadBack() throws IOException {
         LedgerPoint end = requireHead();

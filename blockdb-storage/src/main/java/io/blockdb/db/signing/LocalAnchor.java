@@ -4,8 +4,8 @@ import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Options;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.AnchorFormat.AnchorContent;
+import io.blockdb.db.format.AnchorSlots;
 import io.blockdb.db.format.DataDirectory;
-import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.FileSystem;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
@@ -13,8 +13,9 @@ import io.blockdb.proof.Origin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * signature after it was configured. Its directory must exist; otherwise an unmounted disk would look like a new
  * configuration.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: one thread at a time, except for {@link #leavePlain}.
  */
 public final class LocalAnchor {
     /** The remedies for a lost anchor. */
@@ -39,10 +40,17 @@ public final class LocalAnchor {
     private final Path inside;
     private final @Nullable Path outside;
 
+    /** The second file comes first. It is the one that may be unavailable, and then no checkpoint must be returned. */
+    private final Map<Path, AnchorWriter> writers = new LinkedHashMap<>();
+
     LocalAnchor(FileSystem fileSystem, Path keys, @Nullable Path outside) {
         this.fileSystem = fileSystem;
         this.inside = keys.resolve(AnchorFormat.FILE_NAME);
         this.outside = outside;
+        if (outside != null) {
+            writers.put(outside, new AnchorWriter(fileSystem, outside));
+        }
+        writers.put(inside, new AnchorWriter(fileSystem, inside));
     }
 
     public static LocalAnchor of(DataDirectory directory, Options options) {
@@ -51,13 +59,13 @@ public final class LocalAnchor {
 
     /** Writes the anchor of a new ledger, which records that nothing was signed, and syncs it. */
     public static void begin(FileSystem fileSystem, Path keys, Origin origin) throws IOException {
-        replace(fileSystem, keys.resolve(AnchorFormat.FILE_NAME), AnchorFormat.nothingSigned(origin));
+        new AnchorWriter(fileSystem, keys.resolve(AnchorFormat.FILE_NAME)).replace(AnchorFormat.nothingSigned(origin));
     }
 
     /** As {@link #begin}, but only where nothing is remembered. */
     void beginIfMissing(Origin origin) throws IOException {
         if (each().isEmpty()) {
-            replace(fileSystem, inside, AnchorFormat.nothingSigned(origin));
+            writer(inside).replace(AnchorFormat.nothingSigned(origin));
         }
     }
 
@@ -93,11 +101,13 @@ public final class LocalAnchor {
      * @param file the file
      * @param anchored its content, without checking the signature; null if it cannot be read
      * @param problem why it cannot be read, or null
+     * @param invalidPages as {@link AnchorSlots#invalidPages}, if it can be read without them
      */
     public record StoredCheckpoint(
             Path file,
             @Nullable AnchorContent anchored,
-            @Nullable String problem) {}
+            @Nullable String problem,
+            List<Integer> invalidPages) {}
 
     /**
      * Reads the existing anchor files. Checks nothing.
@@ -109,9 +119,11 @@ public final class LocalAnchor {
         for (Path file : files()) {
             if (fileSystem.exists(file)) {
                 try {
-                    all.add(new StoredCheckpoint(file, AnchorFormat.parse(bytes(file)), null));
+                    byte[] bytes = bytes(file);
+                    all.add(new StoredCheckpoint(
+                            file, AnchorFormat.parse(bytes), null, AnchorSlots.invalidPages(bytes)));
                 } catch (MalformedException e) {
-                    all.add(new StoredCheckpoint(file, null, String.valueOf(e.getMessage())));
+                    all.add(new StoredCheckpoint(file, null, String.valueOf(e.getMessage()), List.of()));
                 }
             }
         }
@@ -172,7 +184,7 @@ public final class LocalAnchor {
     /** The tree size that the anchor in the data directory states, without checking it; 0 if there is none. */
     long statedSize() throws IOException {
         try {
-            return fileSystem.exists(inside) ? AnchorFormat.statedSize(bytes(inside)) : 0;
+            return fileSystem.exists(inside) ? AnchorFormat.statedSize(AnchorFormat.note(bytes(inside))) : 0;
         } catch (MalformedException e) {
             return 0;
         }
@@ -180,32 +192,28 @@ public final class LocalAnchor {
 
     /** Writes a checkpoint to each anchor file that does not contain it yet, and syncs it. */
     void remember(Checkpoint signed) throws IOException {
-        write(signed, false);
+        requireReachable();
+        for (AnchorWriter writer : writers.values()) {
+            writer.recordPlain(AnchorFormat.signed(signed));
+        }
     }
 
     /** As {@link #remember}, for a checkpoint that was just signed. No file can contain it, so none is read. */
     void rememberNew(Checkpoint signed) throws IOException {
-        write(signed, true);
-    }
-
-    private void write(Checkpoint signed, boolean isNew) throws IOException {
-        byte[] note = AnchorFormat.signed(signed);
-        List<Path> files = files();
-        // Write the outer file first. It is the one that may be unavailable, and then the checkpoint must not be
-        // returned.
-        for (int i = files.size() - 1; i >= 0; i--) {
-            if (isNew || !holds(files.get(i), note)) {
-                replace(fileSystem, files.get(i), note);
-            }
+        requireReachable();
+        for (AnchorWriter writer : writers.values()) {
+            writer.recordNew(AnchorFormat.signed(signed));
         }
     }
 
-    private boolean holds(Path file, byte[] note) throws IOException {
-        try {
-            return fileSystem.exists(file) && Arrays.equals(bytes(file), note);
-        } catch (MalformedException e) {
-            return false;
+    /** As {@link AnchorWriter#leavePlain}. Returns false if a file still has slots, which a crash has left. */
+    boolean leavePlain() throws IOException {
+        boolean plain = true;
+        for (AnchorWriter writer : writers.values()) {
+            writer.leavePlain();
+            plain &= !writer.hasSlots();
         }
+        return plain;
     }
 
     /**
@@ -223,17 +231,14 @@ public final class LocalAnchor {
                 } catch (MalformedException e) {
                     throw new CannotSignException(file + " is not an anchor: " + e.getMessage() + ". Move it away.", e);
                 }
-                replace(fileSystem, file.resolveSibling(file.getFileName() + ".before-" + keyId), before);
+                new AnchorWriter(fileSystem, file.resolveSibling(file.getFileName() + ".before-" + keyId))
+                        .replace(before);
             }
-            replace(fileSystem, file, AnchorFormat.nothingSigned(origin));
+            writer(file).replace(AnchorFormat.nothingSigned(origin));
         }
     }
 
-    private static void replace(FileSystem fileSystem, Path path, byte[] bytes) throws IOException {
-        String name = String.valueOf(path.getFileName());
-        Path directory = path.getParent() != null
-                ? path.getParent()
-                : Objects.requireNonNull(path.toAbsolutePath().getParent());
-        AtomicFileWriter.write(fileSystem, directory, name, name + AnchorFormat.TEMPORARY_ENDING, bytes, bytes.length);
+    private AnchorWriter writer(Path file) {
+        return Objects.requireNonNull(writers.get(file));
     }
 }

@@ -314,20 +314,16 @@ public final class SigningService {
     }
 
     /**
-     * Signs a checkpoint of the writes since the last one, if that does not take long. A failure does not keep the
-     * database from being closed.
+     * Signs a checkpoint of the writes since the last one, if that does not take long, and leaves the anchor as a plain
+     * note. A failure does not keep the database from being closed.
      */
     public void signAtClose() {
         LedgerPoint head = open.ledger().head();
-        if (replication == null
-                || options.readOnly()
-                || !options.checkpointAtClose()
-                || head == null
-                || open.hasFailed()) {
+        if (replication == null || options.readOnly() || head == null || open.hasFailed()) {
             return;
         }
         try {
-            long bytes = checkpointer.bytesToReadBack();
+            long bytes = options.checkpointAtClose() ? checkpointer.bytesToReadBack() : 0;
             if (bytes > CLOSE_BYTES_MAX) {
                 LOG.info(
                         "{} bytes were not read back and signed at close; the next open or the next request for a checkpoint does so",
@@ -337,6 +333,11 @@ public final class SigningService {
             }
         } catch (IOException | RuntimeException e) {
             LOG.warn("no checkpoint was signed at close: {}", e.getMessage(), e instanceof IOException ? null : e);
+        }
+        try {
+            checkpointer.leaveAnchorPlain();
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("the anchor keeps a form with which releases up to 0.2.0 do not sign: {}", e.getMessage());
         }
     }
 }

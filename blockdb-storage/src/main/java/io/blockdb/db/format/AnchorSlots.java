@@ -1,0 +1,111 @@
+package io.blockdb.db.format;
+
+import io.blockdb.proof.MalformedException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Version 2 of an anchor, which is overwritten in place. It has two slots of two pages, and a page has 4 KiB. A new note
+ * goes to both pages of the slot that has the older one. The note of the largest tree counts.
+ *
+ * <pre>
+ *    0  u32  CRC32C of the rest of the page
+ *    4  8    magic "BDBANC\r\n"
+ *   12  u32  version, 2
+ *   16  u32  length of the note, at most 492
+ *   20       the note, then zeros
+ * </pre>
+ *
+ * <p>Only the first sector of a page ever changes, so a crash leaves each slot a valid page. A slot without one is damaged.
+ * It may have held the newest note, so the whole file is then invalid.
+ */
+public final class AnchorSlots {
+    private static final int PAGE = 4 << 10;
+    private static final int SECTOR = 512;
+    private static final int PAGES = 4;
+    private static final int VERSION = 2;
+    private static final int NOTE_AT = 20;
+    private static final long MAGIC =
+            ByteBuffer.wrap("BDBANC\r\n".getBytes(StandardCharsets.US_ASCII)).getLong();
+
+    /** Length of the file. */
+    public static final int LENGTH = PAGES * PAGE;
+
+    /** Length of a slot. */
+    public static final int SLOT_LENGTH = 2 * PAGE;
+
+    /** The longest note. One with a single signature takes half of this. */
+    public static final int NOTE_MAX = SECTOR - NOTE_AT;
+
+    private AnchorSlots() {}
+
+    /** @param length that of a slot, or of the file; each of its pages gets the note */
+    public static byte[] encode(byte[] note, int length) {
+        ByteBuffer pages = ByteBuffer.allocate(length);
+        for (int at = 0; at < length; at += PAGE) {
+            pages.position(at + Integer.BYTES)
+                    .putLong(MAGIC)
+                    .putInt(VERSION)
+                    .putInt(note.length)
+                    .put(note);
+            pages.putInt(at, checksum(pages.array(), at));
+        }
+        return pages.array();
+    }
+
+    /** A plain note is text, so it has no zero. */
+    private static boolean hasSlots(byte[] file) {
+        return file.length == LENGTH && IntStream.range(0, LENGTH).anyMatch(at -> file[at] == 0);
+    }
+
+    /**
+     * The valid notes in an anchor of either version.
+     *
+     * @throws MalformedException if a slot has no valid page
+     */
+    static List<byte[]> notes(byte[] file) throws MalformedException {
+        if (!hasSlots(file)) {
+            return List.of(file);
+        }
+        List<byte[]> notes = new ArrayList<>();
+        for (int page = 0; page < PAGES; page++) {
+            byte[] note = noteIn(file, page);
+            if (note == null && noteIn(file, page ^ 1) == null) {
+                throw new MalformedException(
+                        "both pages of slot " + page / 2 + " are damaged, or have a version other than " + VERSION);
+            }
+            if (note != null) {
+                notes.add(note);
+            }
+        }
+        return notes;
+    }
+
+    /** The numbers of the pages that are damaged or half written. A plain note has none. */
+    public static List<Integer> invalidPages(byte[] file) {
+        return IntStream.range(0, hasSlots(file) ? PAGES : 0)
+                .filter(page -> noteIn(file, page) == null)
+                .boxed()
+                .toList();
+    }
+
+    private static byte @Nullable [] noteIn(byte[] file, int page) {
+        int at = page * PAGE;
+        ByteBuffer in = ByteBuffer.wrap(file, at, PAGE);
+        boolean valid = in.getInt() == checksum(file, at) && in.getLong() == MAGIC && in.getInt() == VERSION;
+        int length = valid ? in.getInt() : -1;
+        return length < 0 || length > NOTE_MAX ? null : Arrays.copyOfRange(file, at + NOTE_AT, at + NOTE_AT + length);
+    }
+
+    private static int checksum(byte[] file, int pageAt) {
+        CRC32C crc = new CRC32C();
+        crc.update(file, pageAt + Integer.BYTES, PAGE - Integer.BYTES);
+        return (int) crc.getValue();
+    }
+}

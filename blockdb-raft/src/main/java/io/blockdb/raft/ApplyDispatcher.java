@@ -23,11 +23,13 @@ record ApplyDispatcher(
     public void reached(long term, long index) {
         proposer.reached(term);
         reads.reached(index);
+        agreement.waiters.wake();
     }
 
     @Override
     public void skipped() {
         proposer.abandon();
+        agreement.waiters.wake();
     }
 
     @Override

@@ -7,9 +7,11 @@ import io.blockdb.db.Engine;
 import io.blockdb.raft.calls.BlockingCalls;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.QuorumReplies;
+import io.blockdb.raft.calls.RootReport;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.generations.DivergedHistoryException;
 import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.ApplyWaiters;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,9 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -49,6 +49,9 @@ final class DivergenceDetector {
 
     private static final long ANSWER_MILLIS = 3_000;
 
+    /** The calls of members that are ahead of this one. */
+    final ApplyWaiters waiters = new ApplyWaiters();
+
     private final RaftHost host;
     private final ReplicationGroup group;
     private final MemberChannels channels;
@@ -61,6 +64,9 @@ final class DivergenceDetector {
 
     /** The members whose difference is in the log. */
     private final Set<RaftPeer> reported = ConcurrentHashMap.newKeySet();
+
+    /** The last root that each member has reported without being asked for it. */
+    private final Map<String, RootReport> roots = new ConcurrentHashMap<>();
 
     private volatile String doubt = "";
 
@@ -112,18 +118,29 @@ final class DivergenceDetector {
 
     /** This member's ledger after its first blocks. Waits for them for a while, because another member may be ahead. */
     State at(long blocks) throws IOException {
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(APPLY_MILLIS);
-        for (int attempt = 0; ; attempt++) {
-            LedgerPoint head = engine.get().head();
-            if (head != null && head.blocks() >= blocks) {
-                return new State(
-                        engine.get().pointAt(blocks).lastHash(), engine.get().rootAt(blocks));
-            }
-            if (System.nanoTime() - end > 0) {
-                throw new IOException("this member does not have " + blocks + " blocks yet");
-            }
-            // A member that keeps up has the blocks within about 30 ms. One that is behind needs its processor.
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(attempt < 40 ? 1 : 25));
+        if (!waiters.await(() -> BlockTransfer.blocks(engine.get()) >= blocks, APPLY_MILLIS)) {
+            throw new IOException("this member does not have " + blocks + " blocks yet");
+        }
+        return new State(engine.get().pointAt(blocks).lastHash(), engine.get().rootAt(blocks));
+    }
+
+    /** This member's report of all that it has applied. */
+    RootReport ownRoot() throws IOException {
+        long blocks = engine.get().publishedBlocks();
+        return new RootReport(host.peerId(), blocks, engine.get().rootAt(blocks));
+    }
+
+    /** Takes the report of another member, so that {@link #requireSameRoot} need not ask it for the same tree. */
+    void record(RootReport report) {
+        roots.put(report.member(), report);
+    }
+
+    /** A follower answers once it knows of the commit. A leader would otherwise announce that after 20 ms. */
+    void announceCommit(RaftPeer follower) {
+        RaftServer.Division division = group.activeDivision();
+        if (division != null) {
+            host.awaitedCommits(group.shard())
+                    .reads(follower.getId().toString(), division.getRaftLog().getLastCommittedIndex());
         }
     }
 
@@ -136,13 +153,19 @@ final class DivergenceDetector {
         if (group.peers().isEmpty()) {
             throw new CannotSignException("this server belongs to no cluster now, so it signs nothing");
         }
-        AppliedPoint point = applied.get();
-        if (point != null) {
-            // The followers answer once they know of the commit. A leader would otherwise announce it after 20 ms.
-            host.awaitedCommits(group.shard()).reads("", point.index());
+        List<RaftPeer> unknown = new ArrayList<>(group.others());
+        int members = unknown.size() + 1;
+        unknown.removeIf(peer -> {
+            String id = peer.getId().toString();
+            return new RootReport(id, blocks, root).equals(roots.get(id));
+        });
+        int known = members - unknown.size();
+        if (known > members / 2) {
+            return;
         }
         List<CompletableFuture<Boolean>> asked = new ArrayList<>();
-        for (RaftPeer peer : group.others()) {
+        for (RaftPeer peer : unknown) {
+            announceCommit(peer);
             asked.add(MemberService.state(channels.to(peer), blocks, ANSWER_MILLIS)
                     .thenApply(state -> {
                         if (!state.root().equals(root)) {
@@ -151,9 +174,8 @@ final class DivergenceDetector {
                         return state.root().equals(root);
                     }));
         }
-        int members = asked.size() + 1;
-        QuorumReplies.await(asked, same -> same, members / 2);
-        long same = 1
+        QuorumReplies.await(asked, same -> same, members / 2 + 1 - known);
+        long same = known
                 + asked.stream()
                         .filter(each -> QuorumReplies.arrived(each) && each.join())
                         .count();

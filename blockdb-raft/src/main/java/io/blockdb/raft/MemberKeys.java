@@ -12,6 +12,7 @@ import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.QuorumReplies;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -170,10 +171,11 @@ final class MemberKeys {
      * Puts aside the keys of other members. A data directory has them if it was copied, and two servers with one key
      * would count as one signer.
      */
-    void dropKeysOf(Set<String> otherMembers) throws IOException {
+    void dropKeysOfOthers(Collection<String> members, String self) throws IOException {
         for (LedgerKey key : database.get().keys()) {
             if (key.active()
-                    && otherMembers.contains(key.node())
+                    && members.contains(key.node())
+                    && !key.node().equals(self)
                     && files.archive(key.key().keyId())) {
                 LOG.warn(
                         "this directory had the private key {} of member {}. This server does not use it: delete"

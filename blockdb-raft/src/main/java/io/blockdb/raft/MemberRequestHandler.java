@@ -8,6 +8,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.MemberService.BlockSink;
 import io.blockdb.raft.MemberService.SubmitOutcome;
+import io.blockdb.raft.calls.RootReport;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.generations.GenerationReport;
 import io.blockdb.raft.log.AppliedPoint;
@@ -15,8 +16,6 @@ import io.blockdb.raft.ratis.AwaitedCommits;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 final class MemberRequestHandler implements MemberService.Handler {
-    private static final long COSIGN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long COSIGN_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long COSIGN_WAIT_MILLIS = 5_000;
 
     private final RaftMember member;
     private final AwaitedCommits awaitedCommits;
@@ -164,12 +162,21 @@ final class MemberRequestHandler implements MemberService.Handler {
         return member.database().cosign(signed).note().getBytes(UTF_8);
     }
 
+    @Override
+    public byte[] sign(RootReport caller) throws IOException {
+        awaitBlocks(caller.blocks());
+        divergenceDetector.record(caller);
+        return member.database()
+                .engine()
+                .cosign(caller.blocks(), caller.root())
+                .note()
+                .getBytes(UTF_8);
+    }
+
     /** The member that asks may be ahead. */
     private void awaitBlocks(long blocks) {
-        long begin = System.nanoTime();
-        while (engine().publishedBlocks() < blocks && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
-            LockSupport.parkNanos(COSIGN_STEP_NANOS);
-        }
+        boolean unused =
+                divergenceDetector.waiters.await(() -> engine().publishedBlocks() >= blocks, COSIGN_WAIT_MILLIS);
     }
 
     @Override

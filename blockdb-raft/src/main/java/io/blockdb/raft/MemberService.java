@@ -10,6 +10,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.PipelinedStream;
 import io.blockdb.raft.calls.PrefetchedResponses;
+import io.blockdb.raft.calls.RootReport;
 import io.blockdb.raft.calls.Rpc;
 import io.blockdb.raft.calls.ShardHeader;
 import io.blockdb.raft.generations.GenerationReport;
@@ -68,6 +69,7 @@ final class MemberService {
     private static final MethodDescriptor<byte[], byte[]> CHECKPOINT =
             Rpc.method(Rpc.MEMBER, "Checkpoint", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> COSIGN = Rpc.method(Rpc.MEMBER, "Cosign", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> SIGN = Rpc.method(Rpc.MEMBER, "Sign", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> ERASED = Rpc.method(Rpc.MEMBER, "Erased", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> CONFIRM = Rpc.method(Rpc.MEMBER, "Confirm", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> LOG_END = Rpc.method(Rpc.MEMBER, "LogEnd", MethodType.UNARY);
@@ -128,6 +130,9 @@ final class MemberService {
 
         /** This member's checkpoint of the blocks that another member has signed. */
         byte[] cosign(byte[] note) throws IOException;
+
+        /** As {@link #cosign}, before the caller has signed. Its report counts for the majority that must have the root. */
+        byte[] sign(RootReport caller) throws IOException;
 
         /** How far this member has carried out an erasure; see {@link ErasureTracker}. */
         byte[] erased(byte[] erasure) throws IOException;
@@ -212,6 +217,7 @@ final class MemberService {
                                         .encode()))
                 .addMethod(APPLIED, unary(workers, request -> handler.applied().encode()))
                 .addMethod(COSIGN, unary(workers, handler::cosign))
+                .addMethod(SIGN, unary(workers, request -> handler.sign(RootReport.decode(request))))
                 .addMethod(ERASED, unary(workers, handler::erased))
                 .addMethod(
                         ASK,
@@ -356,6 +362,11 @@ final class MemberService {
 
     static CompletableFuture<Checkpoint> cosign(Channel member, byte[] note, long timeoutMillis) {
         return start(member, COSIGN, note, timeoutMillis).thenApply(signed -> parsed(member, signed));
+    }
+
+    /** An older release does not answer. */
+    static CompletableFuture<Checkpoint> sign(Channel member, RootReport own, long timeoutMillis) {
+        return start(member, SIGN, own.encode(), timeoutMillis).thenApply(signed -> parsed(member, signed));
     }
 
     private static Checkpoint parsed(Channel member, byte[] note) {

@@ -19,9 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -94,9 +92,9 @@ public final class RaftMember implements AutoCloseable {
         this.channels = new MemberChannels(host.channels, shard);
         this.peerDirectory =
                 new PeerDirectory(group, channels, workers, config.clock().own(), this::info, host::recordPeer);
-        this.signer = new QuorumSigner(group, channels, peerDirectory);
         this.divergenceDetector = new DivergenceDetector(
                 host, group, channels, peerDirectory, workers, this::engine, this::applied, this::halt);
+        this.signer = new QuorumSigner(group, channels, peerDirectory, divergenceDetector);
         this.gate = new RulesVersionGate(
                 group,
                 awaitedCommits,
@@ -303,9 +301,7 @@ public final class RaftMember implements AutoCloseable {
         @Override
         public void copied(MemberInfo member) throws IOException {
             host.settings.check(database.shard().layout());
-            Set<String> others = new HashSet<>(member.names());
-            others.remove(config.nodeId());
-            keys.dropKeysOf(others);
+            keys.dropKeysOfOthers(member.names(), config.nodeId());
         }
 
         @Override
@@ -496,13 +492,17 @@ public final class RaftMember implements AutoCloseable {
      * @throws io.blockdb.db.CannotSignException if a majority cannot sign
      */
     public Checkpoint cosignedCheckpoint() throws IOException {
-        BlockDb db = database();
-        return signer.covering(db.snapshot().height() + 1, () -> db.cosign(db.checkpoint()));
+        return cosignedCheckpoint(engine().publishedBlocks(), QuorumSigner.ALL);
     }
 
-    /** As {@link #cosignedCheckpoint}, for a checkpoint that this member has signed. */
+    /** A checkpoint of at least some blocks, which this member has. It has that many signatures, or those of a majority. */
+    public Checkpoint cosignedCheckpoint(long blocks, int signatures) throws IOException {
+        return signer.covering(database(), blocks, signatures);
+    }
+
+    /** As {@link #cosignedCheckpoint()}, for a checkpoint that this member has signed. */
     public Checkpoint cosigned(Checkpoint own) throws IOException {
-        return signer.collect(own);
+        return signer.collect(own, QuorumSigner.ALL);
     }
 
     /** Completes once this member has applied everything that was committed anywhere before the call. */

@@ -13,6 +13,7 @@ import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.proof.Checkpoint;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
@@ -201,6 +202,11 @@ public final class Engine {
      */
     public LedgerCursor blocksFrom(long height) throws IOException {
         return state.blocksFrom(height);
+    }
+
+    /** As {@code BlockDb.cosign}, for a tree that nobody needs to have signed yet. */
+    public Checkpoint cosign(long blocks, Hash root) throws IOException {
+        return signing.get().cosign(blocks, root);
     }
 
     /** The block of an entry, from the cache of the receipts. It may lack the values that have their own frames. */

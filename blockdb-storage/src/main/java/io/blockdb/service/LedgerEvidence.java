@@ -28,9 +28,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread. Calls block.
  *
  * @param checkpoints gives a checkpoint that covers every write answered before, such as {@code db::checkpoint}
- * @param cosigned whether those have the signatures of other members, which the database's newest checkpoint lacks
+ * @param cosigner null if the evidence of a write needs only the database's own signature
  */
-public record LedgerEvidence(BlockDb db, Task<Checkpoint> checkpoints, boolean cosigned) {
+public record LedgerEvidence(
+        BlockDb db, Task<Checkpoint> checkpoints, @Nullable Cosigner cosigner) {
+    /** Has several members sign. */
+    @FunctionalInterface
+    public interface Cosigner {
+        /** A checkpoint of at least this many blocks. */
+        Checkpoint covering(long blocks) throws IOException;
+    }
 
     /**
      * The evidence of a moment in this ledger.
@@ -119,8 +126,13 @@ public record LedgerEvidence(BlockDb db, Task<Checkpoint> checkpoints, boolean c
 
     /** A write is final, so any checkpoint that covers it will do. Each new one costs its holder a check. */
     private Receipt receipt(long sequence) throws IOException {
+        if (cosigner != null) {
+            return db.receipt(
+                    sequence,
+                    cosigner.covering(db.engine().bodyOf(sequence).header().height() + 1));
+        }
         try {
-            return cosigned ? db.receipt(sequence, checkpoints.run()) : db.receipt(sequence);
+            return db.receipt(sequence);
         } catch (CheckpointPendingException e) {
             return db.receipt(sequence, checkpoints.run());
         }

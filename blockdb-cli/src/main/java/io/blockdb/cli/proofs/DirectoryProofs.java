@@ -131,7 +131,7 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Proo
     }
 
     private LedgerEvidence evidence() {
-        return new LedgerEvidence(engine(), () -> checkpoint(null, Long.MAX_VALUE), false);
+        return new LedgerEvidence(engine(), () -> checkpoint(null, Long.MAX_VALUE), null);
     }
 
     @Override

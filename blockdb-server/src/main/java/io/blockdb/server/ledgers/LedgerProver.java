@@ -41,7 +41,7 @@ final class LedgerProver implements Prover {
     /** Null without shards. */
     private final @Nullable NodeShards shards;
 
-    /** How many members sign cosigned evidence. */
+    /** How many members sign the evidence of a write, if it is cosigned. */
     private final int signatures;
 
     LedgerProver(Node node, @Nullable NodeShards shards, boolean catchesUp) {
@@ -183,7 +183,10 @@ final class LedgerProver implements Prover {
     }
 
     private LedgerEvidence evidence(BlockDb db, boolean cosigned) {
-        return new LedgerEvidence(db, cosigned ? node::cosignedCheckpoint : db::checkpoint, cosigned);
+        return cosigned
+                ? new LedgerEvidence(
+                        db, node::cosignedCheckpoint, blocks -> node.cosignedCheckpoint(blocks, signatures))
+                : new LedgerEvidence(db, db::checkpoint, null);
     }
 
     private BlockDb current() throws IOException {

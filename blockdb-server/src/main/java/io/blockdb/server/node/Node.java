@@ -103,6 +103,11 @@ public interface Node extends Replica, AutoCloseable {
         return database().checkpoint();
     }
 
+    /** As {@link #cosignedCheckpoint()}, for a caller that needs only the first blocks, and only some signatures. */
+    default Checkpoint cosignedCheckpoint(long blocks, int signatures) throws IOException {
+        return cosignedCheckpoint();
+    }
+
     /**
      * Adds the signatures of a majority of the cluster to a checkpoint that this server has signed. Each member checks the
      * confirmation of a proof of state for itself.

@@ -85,6 +85,11 @@ abstract class ReplicaNode extends LocalNode {
     }
 
     @Override
+    public Checkpoint cosignedCheckpoint(long blocks, int signatures) throws IOException {
+        return member().cosignedCheckpoint(blocks, signatures);
+    }
+
+    @Override
     public List<ErasedValue.Member> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
         return member().awaitErased(erasure, patience).stream()
                 .map(each -> new ErasedValue.Member(each.nodeId(), each.reachable(), each.overwritten(), each.purged()))

@@ -259,7 +259,7 @@ public final class TableProvers implements AutoCloseable {
         try {
             confirmation = StateConfirmation.of(other);
         } catch (MalformedException plain) {
-            return signing.cosign(other);
+            return signing.cosign(other.treeSize(), other.root());
         }
         long sequence = confirmation.sequence();
         if (sequence >= state.entries()

@@ -178,14 +178,18 @@ final class Checkpointer {
     }
 
     private void requireExtends(Checkpoint signed) throws IOException {
+        requireExtends(signed.treeSize(), signed.root());
+    }
+
+    private void requireExtends(long size, Hash root) throws IOException {
         LedgerPoint head = ledger.head();
         long blocks = head == null ? 0 : head.blocks();
         String difference = null;
-        if (signed.treeSize() > blocks) {
-            difference = "the ledger has " + blocks + " blocks, a checkpoint of " + signed.treeSize() + " was signed";
-        } else if (!ledger.tree().rootAt(signed.treeSize()).equals(signed.root())) {
-            difference = "the first " + signed.treeSize() + " blocks have the root "
-                    + ledger.tree().rootAt(signed.treeSize()) + ", signed was " + signed.root();
+        if (size > blocks) {
+            difference = "the ledger has " + blocks + " blocks, a checkpoint of " + size + " was signed";
+        } else if (!ledger.tree().rootAt(size).equals(root)) {
+            difference = "the first " + size + " blocks have the root "
+                    + ledger.tree().rootAt(size) + ", signed was " + root;
         }
         if (difference != null) {
             throw new CannotSignException(
@@ -292,17 +296,15 @@ final class Checkpointer {
     }
 
     /**
-     * Signs what another node has signed, if this database has the same blocks. They are read back first, as for every signature.
+     * Signs the tree of another node, if this database has the same blocks. They are read back first, as for every signature.
      *
-     * @throws CannotSignException if nothing can be signed, or the other checkpoint contradicts this ledger
+     * @throws CannotSignException if nothing can be signed, or that tree contradicts this ledger
      */
-    Checkpoint cosign(Checkpoint other) throws IOException {
-        requireExtends(other);
+    Checkpoint cosign(long blocks, Hash root) throws IOException {
+        requireExtends(blocks, root);
         // The newest checkpoint may be one that was accepted from another member. Then it is not the answer.
-        Checkpoint known = covering(other.treeSize());
-        return Objects.equals(known, signedHere) && known.treeSize() == other.treeSize()
-                ? known
-                : signAgain(known, other.treeSize(), other.root());
+        Checkpoint known = covering(blocks);
+        return Objects.equals(known, signedHere) && known.treeSize() == blocks ? known : signAgain(known, blocks, root);
     }
 
     /** Signs a tree of at least this many blocks, with a confirmation. The anchor never gets that line. */
@@ -311,7 +313,7 @@ final class Checkpointer {
         return confirm(known, known, confirmation);
     }
 
-    /** As {@link #cosign(Checkpoint)}, with a confirmation. */
+    /** As {@link #cosign(long, Hash)}, with a confirmation. */
     Checkpoint cosign(Checkpoint other, StateConfirmation confirmation) throws IOException {
         requireExtends(other);
         return confirm(covering(other.treeSize()), other, confirmation);

@@ -257,13 +257,13 @@ public final class SigningService {
         checkpointer.accept(signed);
     }
 
-    /** As {@code BlockDb.cosign}. */
-    public Checkpoint cosign(Checkpoint other) throws IOException {
+    /** As {@code Engine.cosign}. */
+    public Checkpoint cosign(long blocks, Hash root) throws IOException {
         requireReplication();
-        return checkpointer.cosign(other);
+        return checkpointer.cosign(blocks, root);
     }
 
-    /** As {@link #cosign(Checkpoint)}, with a confirmation that the caller has checked. */
+    /** As {@link #cosign(long, Hash)}, with a confirmation that the caller has checked. */
     public Checkpoint cosign(Checkpoint other, StateConfirmation confirmation) throws IOException {
         requireReplication();
         return checkpointer.cosign(other, confirmation);

@@ -27,6 +27,13 @@
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>
+    <!-- Signatures are checked faster if the application adds it. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+      <scope>runtime</scope>
+      <optional>true</optional>
+    </dependency>
     <!-- Only for the package junit. An application's tests bring their own. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -1,5 +1,6 @@
 package io.blockdb.proof;
 
+import java.lang.reflect.Method;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.InvalidAlgorithmParameterException;
@@ -7,6 +8,7 @@ import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.NoSuchAlgorithmException;
+import java.security.Provider;
 import java.security.SecureRandom;
 import java.security.Signature;
 import java.security.interfaces.EdECPrivateKey;
@@ -15,6 +17,10 @@ import java.security.spec.EdECPrivateKeySpec;
 import java.security.spec.EdECPublicKeySpec;
 import java.security.spec.NamedParameterSpec;
 import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +44,12 @@ final class Ed25519 {
 
     /** A number is a square if this power of it is 0 or 1 (Euler's criterion). */
     private static final BigInteger EULER = P.shiftRight(1);
+
+    /** Loading Bouncy Castle does not pay for a program that checks fewer signatures. */
+    private static final int SLOW_CHECKS = 500;
+
+    private static final AtomicLong CHECKS = new AtomicLong();
+    private static volatile @Nullable BouncyCastleVerifier bouncyCastle;
 
     private Ed25519() {}
 
@@ -87,10 +99,28 @@ final class Ed25519 {
      * @param publicKey a key that {@link #problem} accepts
      */
     static boolean verifies(byte[] publicKey, byte[] message, byte[] signed) {
+        if ("false".equals(System.getProperty("blockdb.bouncycastle"))) {
+            return verifies(publicKey, message, signed, null);
+        }
+        if (CHECKS.incrementAndGet() == SLOW_CHECKS) {
+            Thread loading = new Thread(
+                    () -> bouncyCastle = BouncyCastleVerifier.load(Ed25519.class.getClassLoader()),
+                    "blockdb-load-ed25519");
+            loading.setDaemon(true);
+            loading.start();
+        }
+        return verifies(publicKey, message, signed, bouncyCastle);
+    }
+
+    /** The result does not depend on {@code fast}. */
+    static boolean verifies(byte[] publicKey, byte[] message, byte[] signed, @Nullable BouncyCastleVerifier fast) {
         if (signed.length != SIGNATURE_LENGTH
                 || number(signed, KEY_LENGTH).compareTo(ORDER) >= 0
                 || !isCanonicalPoint(signed)) {
             return false;
+        }
+        if (fast != null && fast.accepts(publicKey, message, signed)) {
+            return true;
         }
         try {
             boolean xOdd = (publicKey[KEY_LENGTH - 1] & 0x80) != 0;
@@ -153,6 +183,73 @@ final class Ed25519 {
                 || y.signum() == 0
                 || y2.multiply(v).add(u).mod(P).signum() == 0;
         return smallOrder ? "public key has small order" : null;
+    }
+
+    /**
+     * Accepts the signatures of honest signers faster than the JDK, if the program has Bouncy Castle. It is called by
+     * reflection, because this module needs only the JDK.
+     *
+     * <p>Bouncy Castle multiplies the equation by the cofactor, so it accepts signatures that LEDGER.md refuses. The two
+     * equations agree if the key and R have prime order. This class accepts nothing else, and the JDK decides the rest.
+     *
+     * <p>Threading: any thread.
+     */
+    static final class BouncyCastleVerifier {
+        private static final int KEYS_MAX = 1024;
+
+        private final Method verify;
+        private final Method hasPrimeOrder;
+        private final Set<String> primeOrderKeys = ConcurrentHashMap.newKeySet();
+
+        private BouncyCastleVerifier(Class<?> ed25519) throws NoSuchMethodException {
+            this.verify = ed25519.getMethod(
+                    "verify", byte[].class, int.class, byte[].class, int.class, byte[].class, int.class, int.class);
+            this.hasPrimeOrder = ed25519.getMethod("validatePublicKeyFull", byte[].class, int.class);
+        }
+
+        /** Null if the library is missing, unusable or too old. */
+        static @Nullable BouncyCastleVerifier load(@Nullable ClassLoader loader) {
+            try {
+                Provider provider = Class.forName("org.bouncycastle.jce.provider.BouncyCastleProvider", true, loader)
+                        .asSubclass(Provider.class)
+                        .getConstructor()
+                        .newInstance();
+                return isSafe(provider.getVersionStr())
+                        ? new BouncyCastleVerifier(
+                                Class.forName("org.bouncycastle.math.ec.rfc8032.Ed25519", true, loader))
+                        : null;
+            } catch (ReflectiveOperationException | LinkageError | RuntimeException e) {
+                return null;
+            }
+        }
+
+        /** Before 1.78, a crafted signature causes an endless loop (CVE-2024-30172). The provider calls 1.80 "1.8". */
+        static boolean isSafe(String version) {
+            return Double.parseDouble(version) >= 1.78;
+        }
+
+        /** Whether a signature of 64 bytes is certainly valid. False says nothing. */
+        boolean accepts(byte[] publicKey, byte[] message, byte[] signature) {
+            try {
+                return isPrimeOrderKey(publicKey)
+                        && (boolean) hasPrimeOrder.invoke(null, signature, 0)
+                        && (boolean) verify.invoke(null, signature, 0, publicKey, 0, message, 0, message.length);
+            } catch (ReflectiveOperationException e) {
+                return false;
+            }
+        }
+
+        private boolean isPrimeOrderKey(byte[] publicKey) throws ReflectiveOperationException {
+            String key = HexFormat.of().formatHex(publicKey);
+            if (primeOrderKeys.contains(key)) {
+                return true;
+            }
+            boolean prime = (boolean) hasPrimeOrder.invoke(null, publicKey, 0);
+            if (prime && primeOrderKeys.size() < KEYS_MAX) {
+                primeOrderKeys.add(key);
+            }
+            return prime;
+        }
     }
 
     /** Returns given bytes instead of random ones. */

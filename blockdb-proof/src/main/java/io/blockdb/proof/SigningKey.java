@@ -35,7 +35,7 @@ public final class SigningKey implements KeyHolder {
 
     /**
      * An Ed25519 that signs faster than that of the JDK. The server offers one as a service. It checks only the signatures
-     * that it has just made; verifiers always use the JDK.
+     * that it has just made.
      *
      * @hidden
      */

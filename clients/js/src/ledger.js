@@ -16,6 +16,7 @@ import {
   parseGrowth,
 } from "./verifier/checkpoint.js";
 import { Refused } from "./verifier/refused.js";
+import { growsInto } from "./verifier/tree.js";
 
 /**
  * @import { Http } from "./http.js"
@@ -24,7 +25,11 @@ import { Refused } from "./verifier/refused.js";
  */
 
 /** The signatures of a checkpoint do not suffice. Other members of a cluster may add theirs. */
-class Unsigned extends UnprovedError {}
+export class Unsigned extends UnprovedError {}
+
+const OFFERED_MAX = 64;
+/** No valid consistency proof has more hashes. */
+const PATH_MAX = 64;
 
 /**
  * Whether a refusal says that the ledger lacks something, and not only that the server cannot or may not answer.
@@ -94,6 +99,8 @@ export class TrustedLedger {
   #written;
   /** @type {Note | undefined} */
   #loaded;
+  /** @type {ReturnType<typeof parseGrowth>[]} */
+  #offered = [];
 
   /**
    * @param {{ http: Http, store: CheckpointStore, signers: Key[][], threshold: number, written: Map<string, number> }} database
@@ -157,6 +164,15 @@ export class TrustedLedger {
       }
       return received;
     });
+  }
+
+  /**
+   * Keeps the consistency proofs that came with a write. One that holds saves a request.
+   *
+   * @param {ReturnType<typeof parseGrowth>[]} proofs
+   */
+  offer(proofs) {
+    this.#offered = [...proofs.filter(({ path }) => path.length <= PATH_MAX), ...this.#offered].slice(0, OFFERED_MAX);
   }
 
   /** @returns {Promise<Note | undefined>} */
@@ -251,6 +267,10 @@ export class TrustedLedger {
    */
   async #connect(remembered, received, signal) {
     const [older, newer] = remembered.size < received.size ? [remembered, received] : [received, remembered];
+    const offered = this.#offered.find(({ from, to }) => from === older.size && to === newer.size);
+    if (offered && older.origin === newer.origin && (await growsInto(older, newer, offered.path))) {
+      return;
+    }
     const query = { ledger: this.parameter, from: older.size, to: newer.size };
     try {
       await checkGrowth(

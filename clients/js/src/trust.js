@@ -46,6 +46,8 @@ export class Trust {
     this.http = http;
     this.#keys = typeof keys === "string" ? keysIn(keys) : keys.map((signer) => keysIn(signer).flat());
     this.#threshold = threshold;
+    /** How many members shall sign the evidence in the answer to a write. */
+    this.signatures = threshold;
     this.#store = checkpoints;
     if (this.#keys.length === 0) {
       throw new TypeError("the option keys is empty or missing: give it the text that blockdb-cli key prints");

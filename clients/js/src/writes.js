@@ -4,7 +4,7 @@ import { keyRoute } from "./http.js";
 import { Prover } from "./receipts.js";
 import { asksToVerify } from "./verdict.js";
 import { base64, hex } from "./verifier/bytes.js";
-import { checkCanProve, proveWritten, UndeclaredTable } from "./written.js";
+import { askForEvidence, checkCanProve, proveWritten, UndeclaredTable } from "./written.js";
 
 /**
  * @import { Fields } from "./codec.js"
@@ -13,6 +13,7 @@ import { checkCanProve, proveWritten, UndeclaredTable } from "./written.js";
  * @import { Trust } from "./trust.js"
  * @import { Call, Commit, Operation, Table, VerifiedOptions, WriteOptions, Written } from "./types.js"
  * @import { Sent, SentWrite } from "./verifier/written.js"
+ * @import { Served } from "./written.js"
  */
 
 /**
@@ -124,8 +125,11 @@ export class Writes {
       requestId = randomHex(16);
     }
     const body = { encoding: "base64", operations, on_behalf_of: onBehalfOf, reference };
-    const call = { path: "batch", body, requestId, signal };
-    const commit = await this.#send(call, readCommit).catch(async (error) => {
+    const evidence = prover && (await askForEvidence(prover, sentOf(operations[0])));
+    const call = { path: "batch", query: evidence?.query, body, requestId, signal };
+    /** @param {Fields} answer */
+    const read = (answer) => ({ commit: readCommit(answer), attached: evidence?.read(answer) });
+    const { commit, attached } = await this.#send(call, read).catch(async (error) => {
       const refusal = error instanceof OutcomeUnknownError ? error.cause : undefined;
       if (!(refusal instanceof RefusedError && refusal.code === "DuplicateKey")) {
         throw error;
@@ -148,7 +152,7 @@ export class Writes {
       prover.verdict.unproved.add("conditions");
     }
     const sent = { writes: operations.map(sentOf), id: requestId, isTransaction: false, began, onBehalfOf, reference };
-    const { written, transactionId } = await this.prove(prover, sent, commit);
+    const { written, transactionId } = await this.prove(prover, sent, commit, attached);
     const [{ ledgerId, sequence, height, blockHash, timestamp }] = written;
     const existing = written.every((write) => write.existing);
     return { ledgerId, sequence, height, blockHash, timestamp, existing, transactionId, written };
@@ -181,9 +185,10 @@ export class Writes {
    * @param {Prover} prover
    * @param {Sent} sent
    * @param {Commit} [claimed] the answer to a batch
+   * @param {Served} [attached] the evidence in that answer
    */
-  prove(prover, sent, claimed) {
-    return proveWritten(prover, sent, claimed?.ledgerId).catch((error) => {
+  prove(prover, sent, claimed, attached) {
+    return proveWritten(prover, sent, claimed?.ledgerId, attached).catch((error) => {
       if (error instanceof UndeclaredTable && claimed?.existing) {
         const message =
           "the server says that the key already has this value; this request wrote nothing, and nothing is proved";
@@ -219,7 +224,7 @@ export class Writes {
    */
   async #send(call, read) {
     const ledger = (await this.#trust?.given())?.ids[0];
-    return this.#http.json({ ...call, query: { ledger }, write: call.write ?? "repeatable" }, read);
+    return this.#http.json({ ...call, query: { ledger, ...call.query }, write: call.write ?? "repeatable" }, read);
   }
 
   /**

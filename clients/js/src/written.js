@@ -2,9 +2,10 @@
 
 import { Fields, parseJson, toBytes, toText } from "./codec.js";
 import { isMissingRoute, RefusedError, UnprovedError } from "./errors.js";
-import { cosignedIfNeeded, proving } from "./ledger.js";
+import { cosignedIfNeeded, proving, Unsigned } from "./ledger.js";
 import { ProvedReads } from "./proved.js";
 import { equal } from "./verifier/bytes.js";
+import { parseGrowth } from "./verifier/checkpoint.js";
 import { isPresent } from "./verifier/state.js";
 import { checkWritten, parseWritten } from "./verifier/written.js";
 
@@ -13,9 +14,11 @@ import { checkWritten, parseWritten } from "./verifier/written.js";
  * @import { Trust } from "./trust.js"
  * @import { ProvedWrite } from "./types.js"
  * @import { Part, Sent, SentWrite } from "./verifier/written.js"
+ * @typedef {{json: string, evidence: ReturnType<typeof parseWritten>}} Served evidence that is not checked yet
  */
 
 const PATH = "ledger/written";
+const ALL_SIGNATURES = 64;
 
 /** The server says that a put has changed nothing, and its table has no rules in the ledger that could prove that. */
 export class UndeclaredTable extends UnprovedError {}
@@ -37,32 +40,66 @@ export async function checkCanProve(trust, signal) {
 }
 
 /**
+ * The parameters that ask for evidence in the answer to a write, and the reader of that evidence. An older server ignores them.
+ *
+ * @param {Prover} prover
+ * @param {SentWrite} first
+ */
+export async function askForEvidence({ trust, signal }, { table, key }) {
+  const home = await trust.holder(table, key, signal);
+  return {
+    query: { _signatures: Math.min(trust.signatures, ALL_SIGNATURES), _since: (await home.remembered())?.size },
+    /** @type {(answer: Fields) => Served | undefined} */
+    read: (answer) => {
+      if (!answer.all.written) {
+        return undefined;
+      }
+      home.offer(answer.list("consistency").map((proof) => parseGrowth(JSON.stringify(proof.all))));
+      return { json: JSON.stringify(answer.all), evidence: parseWritten(new Fields(answer.all.written).all) };
+    },
+  };
+}
+
+/**
  * The place of each write, from the evidence alone.
  *
  * @param {Prover} prover
  * @param {Sent} sent
  * @param {string} [ledger] where the server says that the request is
+ * @param {Served} [attached] what came with the answer to the write
  * @returns {Promise<{written: ProvedWrite[], transactionId?: string}>}
  */
-export async function proveWritten(prover, sent, ledger) {
+export async function proveWritten(prover, sent, ledger, attached) {
   const { trust, signal } = prover;
   const [{ signers, threshold }] = await trust.ledgers(signal);
   const body = sent.isTransaction
     ? { tx_id: sent.id }
     : { request_id: sent.id, ledger, on_behalf_of: sent.onBehalfOf, reference: sent.reference };
-  const proved = await cosignedIfNeeded(async (cosigned) => {
-    const { json, evidence } = await trust.http.send({ path: PATH, body, query: { cosigned }, signal }, (json) => {
-      const { written } = Fields.ofSuccess(json).all;
-      return { json, evidence: written === null ? undefined : parseWritten(new Fields(written).all) };
-    });
-    if (!evidence) {
-      return undefined;
-    }
+  /** @param {Served} served */
+  const accept = async ({ json, evidence }) => {
     await prover.checkSigned(evidence.parts, json);
     const checked = await proving(checkWritten(evidence, sent, signers, threshold), json);
     await prover.acceptParts(checked.parts, json);
     return checked;
-  });
+  };
+  /** @param {boolean} cosigned */
+  const ask = async (cosigned) => {
+    const served = await trust.http.send({ path: PATH, body, query: { cosigned }, signal }, (json) => {
+      const { written } = Fields.ofSuccess(json).all;
+      return written === null ? undefined : { json, evidence: parseWritten(new Fields(written).all) };
+    });
+    return served && accept(served);
+  };
+  const proved = !attached
+    ? await cosignedIfNeeded(ask)
+    : await accept(attached).catch((error) => {
+        if (!(error instanceof Unsigned)) {
+          throw error;
+        }
+        // The members that sign first are others than the trusted ones.
+        trust.signatures = ALL_SIGNATURES;
+        return ask(true);
+      });
   if (proved && !proved.whole) {
     await proveStart(prover, sent, proved.parts[0]);
   }

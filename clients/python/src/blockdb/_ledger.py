@@ -1,8 +1,9 @@
 """Compares the checkpoints of one ledger with the remembered one (docs/LEDGER.md, section Receipt)."""
 
 import threading
+from collections import deque
 from collections.abc import Callable
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from . import _verifier as verifier
 from ._checkpoints import FileStore, MemoryStore
@@ -32,6 +33,18 @@ def cosigned_if_needed(threshold: int, prove: Callable[[bool], T]) -> T:
         except SignatureError:
             pass
     return prove(True)
+
+
+class Growth(NamedTuple):
+    """A consistency proof, not checked yet."""
+
+    old_size: int
+    new_size: int
+    path: list[bytes]
+
+    def connects(self, old: Checkpoint, new: Checkpoint) -> bool:
+        fits = (self.old_size, self.new_size) == (old.tree_size, new.tree_size)
+        return fits and verifier.consistency_holds(old.tree_size, new.tree_size, old.root, new.root, self.path)
 
 
 class OwnWrites:
@@ -69,6 +82,8 @@ class Ledger:
         self._store = store
         self._own = own
         self._keyring = keyring
+        self.offered: deque[Growth] = deque(maxlen=64)
+        """The proofs that came with the last writes. One that holds saves a request."""
 
     @property
     def signers(self) -> verifier.Signers:
@@ -153,6 +168,8 @@ class Ledger:
                 received.note,
             )
         old, new = sorted((remembered, received), key=blocks_of)
+        if old.tree_size < new.tree_size and any(proof.connects(old, new) for proof in self.offered.copy()):
+            return
         path: list[bytes] = []
         if 0 < old.tree_size < new.tree_size:
             query = {"ledger": self.parameter, "from": old.tree_size, "to": new.tree_size}

@@ -51,6 +51,8 @@ class Trust:
         self.transport = transport
         self.given = list(dict.fromkeys(ledger_id(key) for keys in signers for key in keys))
         """The ledgers that the keys name."""
+        self.signatures = threshold
+        """How many members shall sign the evidence in the answer to a write."""
         self._signers = signers
         self._threshold = threshold
         self._store = store

@@ -70,25 +70,25 @@ class Writer:
         body = {"operations": listed, **end_user_fields(author)}
         if prover is None:
             sent_id = request_id or (secrets.token_hex(16) if self._needs_id(operations) else None)
-            commit = self._send(operations, body, sent_id, request_id)
+            commit = self._send(operations, self.request("batch", body, sent_id), request_id, None)
             self.done(commit)
             return commit
         check = self.check(prover, author)
         for operation in operations:
             check.sent(operation)
         sent_id = request_id or secrets.token_hex(16)  # It tells this write from an equal, older one.
-        return check.batch(sent_id, self._send(operations, body, sent_id, request_id))
+        return check.batch(sent_id, self._send(operations, self.request("batch", body, sent_id), request_id, check))
 
     def _send(
-        self, operations: Sequence[Put | Delete], body: dict[str, object], sent_id: str | None, request_id: str | None
+        self, operations: Sequence[Put | Delete], write: Request, request_id: str | None, check: WriteCheck | None
     ) -> Commit:
         try:
-            return self._transport.call(self.request("batch", body, sent_id), read_commit)
+            return check.send(write) if check else self._transport.call(write, read_commit)
         except OutcomeUnknownError as unknown:
             cause = unknown.__cause__
             if isinstance(cause, DuplicateKeyError) and self._would_be_recognized(operations, cause):
                 raise cause from None
-            unknown.retry_safe = sent_id == request_id and isinstance(cause, Error) and cause.retry_safe
+            unknown.retry_safe = write.request_id == request_id and isinstance(cause, Error) and cause.retry_safe
             raise
 
     def _needs_id(self, operations: Sequence[Put | Delete]) -> bool:

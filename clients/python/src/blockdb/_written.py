@@ -3,13 +3,14 @@
 import json
 import time
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any
 
 from . import _verifier as verifier
 from ._author import Author, end_user_fields
-from ._model import DEFAULT, Commit, Delete, Place, Put, to_bytes, to_time
+from ._ledger import Growth, blocks_of
+from ._model import DEFAULT, Commit, Delete, Place, Put, read_commit, to_bytes, to_time
 from ._moment import Asked
 from ._proofs import proving
 from ._prover import Prover, checkpoints_in, exists, unproved
@@ -17,9 +18,11 @@ from ._state import ProvedReads
 from ._trust import Trust
 from ._verifier import Checkpoint, Part, Placed, Receipt, require
 from ._wire import Fields, Request, lacks_route, refusal
-from .errors import Error, OutcomeUnknownError, RefusedError, UnprovedError
+from .errors import Error, OutcomeUnknownError, RefusedError, SignatureError, UnprovedError
 
 ROUTE = "ledger/written"
+ALL_SIGNATURES = 64
+PATH_MAX = 64  # No valid consistency proof has more hashes.
 # A lifetime begins by the clock of the member that gets the write, and its block has the time of the leader.
 LIFETIME_TOLERANCE = timedelta(seconds=60)
 
@@ -97,6 +100,7 @@ class WriteCheck:
         self._began = time.monotonic()
         self._sent: dict[Name, _Sent] = {}  # The last write of each key.
         self._put_first: dict[Name, bool] = {}
+        self._attached: _Evidence | None = None
 
     def sent(self, write: Put | Delete) -> None:
         name = write.table, to_bytes(write.key)
@@ -107,6 +111,31 @@ class WriteCheck:
             self._sent[name] = _Sent(to_bytes(write.value), write.ttl, optional=False)
         else:
             self._sent[name] = _Sent(None, None, optional=put_first)
+
+    def send(self, write: Request) -> Commit:
+        """Sends the noted writes, and asks for their evidence in the answer. An older server ignores that."""
+        trust = self._prover.trust
+        home = trust.holder(*next(iter(self._sent)))
+
+        def read(body: bytes) -> Commit:
+            fields = Fields.of_success(body)
+            self._attached = _Evidence.read(body)
+            for proof in fields.objects("consistency") if self._attached else ():
+                path = verifier.hashes({"proof": proof.required("proof", list)[:PATH_MAX]}, "proof")
+                home.offered.append(Growth(proof.required("old_size", int), proof.required("new_size", int), path))
+            return read_commit(fields)
+
+        asked = {"_signatures": min(trust.signatures, ALL_SIGNATURES), "_since": blocks_of(home.remembered())}
+        return trust.transport.send(replace(write, query={**write.query, **asked}), read)
+
+    def _attached_if_signed(self) -> _Evidence | None:
+        if self._attached:
+            try:
+                self._prover.check_signed(self._attached.checkpoints, self._attached.text)
+            except SignatureError:  # The members that sign first are others than the trusted ones.
+                self._prover.trust.signatures = ALL_SIGNATURES
+                return None
+        return self._attached
 
     def batch(self, request_id: str, claimed: Commit) -> Commit:
         """Proves a batch that the server has confirmed. Its answer is only a hint."""
@@ -142,7 +171,7 @@ class WriteCheck:
                 self._prover.check_signed(evidence.checkpoints, evidence.text)
             return evidence
 
-        evidence = trust.cosigned_if_needed(fetch)
+        evidence = self._attached_if_signed() or trust.cosigned_if_needed(fetch)
         parts: list[Part] = []
         own: dict[Name, Placed] = {}
         if evidence:

@@ -17,6 +17,7 @@ import io.blockdb.service.Task;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,15 +45,19 @@ final class ClientWrites {
     }
 
     Function<CancellableOperation, CompletableFuture<Commit>> of(Batch batch, boolean asBatch) {
-        return unchecked(batch.writes(), batch.onBehalfOf(), asBatch, batch.idempotencyKey())
+        return unchecked(batch.writes(), batch.onBehalfOf(), asBatch, batch.idempotencyKey(), call -> call)
                 .andThen(sent -> sent.thenCompose(this::checked));
     }
 
     /** A write whose answer has no effect on what the client knows. */
     Function<CancellableOperation, CompletableFuture<Commit>> unchecked(
-            List<Write> writes, Author onBehalfOf, boolean asBatch, @Nullable String idempotencyKey) {
-        ApiCall<Commit> call =
-                IdempotentWriter.call(writes, onBehalfOf, asBatch).in(ledger).map(ResultConverter::commit);
+            List<Write> writes,
+            Author onBehalfOf,
+            boolean asBatch,
+            @Nullable String idempotencyKey,
+            UnaryOperator<ApiCall<Commit>> adapt) {
+        ApiCall<Commit> call = adapt.apply(
+                IdempotentWriter.call(writes, onBehalfOf, asBatch).in(ledger).map(ResultConverter::commit));
         return operation -> writer.send(operation, call, writes, idempotencyKey);
     }
 

@@ -67,7 +67,7 @@ public final class VerifiedCalls {
         WriteCheck check = new WriteCheck(trusted, batch.onBehalfOf());
         operations.forEach(check::sent);
         String id = Objects.requireNonNullElseGet(batch.idempotencyKey(), WriteCheck::newRequestId);
-        Commit hint = runner.await(writes.unchecked(operations, batch.onBehalfOf(), asBatch, id));
+        Commit hint = runner.await(writes.unchecked(operations, batch.onBehalfOf(), asBatch, id, check::withEvidence));
         return check.batch(id, hint.ledgerId(), hint.existing());
     }
 

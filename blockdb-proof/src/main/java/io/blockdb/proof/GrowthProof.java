@@ -24,6 +24,12 @@ public record GrowthProof(ConsistencyProof proof, @Nullable String checkpoint) {
      */
     public static GrowthProof parse(byte[] json) throws MalformedException {
         JsonReader reader = new JsonReader(JsonReader.decode(json));
+        GrowthProof proof = read(reader);
+        reader.end();
+        return proof;
+    }
+
+    static GrowthProof read(JsonReader reader) throws MalformedException {
         Set<String> seen = new HashSet<>();
         long oldSize = 0;
         long newSize = 0;
@@ -47,7 +53,6 @@ public record GrowthProof(ConsistencyProof proof, @Nullable String checkpoint) {
             } while (reader.accept(','));
             reader.expect('}');
         }
-        reader.end();
         List<String> missing = new ArrayList<>(List.of("old_size", "new_size", "proof"));
         missing.removeAll(seen);
         if (!missing.isEmpty()) {

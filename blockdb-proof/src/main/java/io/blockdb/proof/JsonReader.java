@@ -273,6 +273,11 @@ public final class JsonReader {
         return Receipt.read(this);
     }
 
+    /** Reads a consistency proof. */
+    public GrowthProof growth() throws MalformedException {
+        return GrowthProof.read(this);
+    }
+
     /** Reads a part of a bundle. */
     public Bundle.Part part() throws MalformedException {
         return Bundle.Part.read(this);

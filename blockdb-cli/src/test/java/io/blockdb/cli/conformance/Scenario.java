@@ -34,6 +34,8 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
         OF_AN_OLDER_SERVER,
         /** A reader of one table, and a server of release 0.2.0. */
         OF_A_SERVER_WITHOUT_HEADERS,
+        /** The server answers a write with the commit alone, as release 0.2.0 does. */
+        OF_A_SERVER_WITHOUT_ATTACHED_EVIDENCE,
         AFTER_A_FULL_RESTORE,
         AFTER_AN_OLDER_RESTORE
     }
@@ -210,6 +212,9 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
         all.add(write("put", asker, "put", "written", 0, put("pay/1", 0)));
         all.add(write("put with a lifetime", asker, "put", "written", 0, put("pay/1", 86_400)));
         all.add(write("batch", asker, "batch", "written", 0, put("pay/1", 0), put("pay/8", 0), delete));
+        Asker older = Asker.OF_A_SERVER_WITHOUT_ATTACHED_EVIDENCE;
+        all.add(write("put in two requests", older, "put", "written", 0, put("pay/1", 0)));
+        all.add(write("batch in two requests", older, "batch", "written", 0, put("pay/1", 0), put("pay/8", 0), delete));
         all.add(write("transaction", asker, "transaction", "written", 0, put("pay/1", 0), put("pay/8", 0)));
         for (String key : List.of("pay/2", World.ABSENT_KEY)) {
             List<Write> writes = List.of(put("pay/1", 0), put(key, 0), new Write(key, null, 0));

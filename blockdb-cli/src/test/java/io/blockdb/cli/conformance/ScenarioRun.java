@@ -70,6 +70,9 @@ final class ScenarioRun {
             return findings;
         }
         Means means = world.means(first);
+        if (scenario.asker() == Asker.OF_A_SERVER_WITHOUT_ATTACHED_EVIDENCE) {
+            means.histories().replaceAll((name, other) -> World.withoutAttachedEvidence(other));
+        }
         if (!scenario.question().isWrite()) {
             server = world.cached(server);
             for (Map.Entry<String, Responder> history : means.histories().entrySet()) {

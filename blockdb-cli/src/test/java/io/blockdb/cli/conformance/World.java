@@ -344,6 +344,7 @@ final class World implements AutoCloseable {
             case OF_AN_OLDER_SERVER ->
                 request -> asked.answer(request.withTarget(
                         request.target().replaceFirst("/ledger/(moment|written)", "/ledger/unknown")));
+            case OF_A_SERVER_WITHOUT_ATTACHED_EVIDENCE -> withoutAttachedEvidence(asked);
             case OF_A_SERVER_WITHOUT_HEADERS ->
                 request -> {
                     Reply reply = asked.answer(request);
@@ -354,6 +355,10 @@ final class World implements AutoCloseable {
                 };
             default -> asked;
         };
+    }
+
+    static Responder withoutAttachedEvidence(Responder server) {
+        return request -> server.answer(request.withTarget(request.target().replace("_signatures=", "_ignored=")));
     }
 
     /** The same server for reads, with the answers that it has given in earlier scenarios since its last write. */
@@ -384,7 +389,7 @@ final class World implements AutoCloseable {
         }
         Role role = switch (asker) {
             case AUDITOR -> Role.AUDITOR;
-            case WRITER -> Role.WRITER;
+            case WRITER, OF_A_SERVER_WITHOUT_ATTACHED_EVIDENCE -> Role.WRITER;
             case ADMIN -> Role.ADMIN;
             default -> Role.READER;
         };

@@ -2,6 +2,7 @@ package io.blockdb.client.trust;
 
 import io.blockdb.base.Hash;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ConsistencyProof;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -17,11 +18,15 @@ import org.jspecify.annotations.Nullable;
 public final class KnownPrefixes {
     private static final int PREFIXES_MAX = 64;
 
+    /** No valid proof has more hashes. */
+    private static final int PATH_MAX = 64;
+
     /** A call waits this long for the proof that another one fetches. Then it fetches its own. */
     private static final long WAIT_MILLIS = 100;
 
     private final ReentrantLock fetching = new ReentrantLock();
     private final Deque<Tree> prefixes = new ArrayDeque<>();
+    private final Deque<ConsistencyProof> offered = new ArrayDeque<>();
     private @Nullable Tree newest;
 
     private record Tree(long size, Hash root) {
@@ -47,9 +52,31 @@ public final class KnownPrefixes {
         }
     }
 
+    /** Keeps a proof that came with an answer. It is checked when a comparison needs it. */
+    synchronized void offer(ConsistencyProof proof) {
+        if (proof.path().size() <= PATH_MAX && !offered.contains(proof)) {
+            offered.addFirst(proof);
+        }
+        if (offered.size() > PREFIXES_MAX) {
+            offered.removeLast();
+        }
+    }
+
     /** Whether it is proved that {@code newer} continues {@code older}. */
     public synchronized boolean contains(Checkpoint older, Checkpoint newer) {
-        return new Tree(newer).equals(newest) && prefixes.contains(new Tree(older));
+        if (new Tree(newer).equals(newest) && prefixes.contains(new Tree(older))) {
+            return true;
+        }
+        for (ConsistencyProof proof : offered) {
+            if (proof.oldSize() == older.treeSize()
+                    && proof.newSize() == newer.treeSize()
+                    && older.origin().equals(newer.origin())
+                    && proof.proves(older.root(), newer.root())) {
+                add(older, newer);
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Notes a proof that was checked. */

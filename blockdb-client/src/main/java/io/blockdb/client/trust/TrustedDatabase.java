@@ -60,6 +60,9 @@ public final class TrustedDatabase {
     private volatile @Nullable Ledgers learned;
     private volatile boolean provesWrites;
 
+    /** Whether the members that sign first have been others than the trusted ones. */
+    private volatile boolean needsAllSignatures;
+
     /** For each ledger, the number of blocks after this program's newest write. */
     private final Map<LedgerId, Long> written = new ConcurrentHashMap<>();
 
@@ -199,7 +202,7 @@ public final class TrustedDatabase {
                 .sharing(prefixesOf(id));
     }
 
-    private KnownPrefixes prefixesOf(LedgerId id) {
+    KnownPrefixes prefixesOf(LedgerId id) {
         return prefixes.computeIfAbsent(id, unused -> new KnownPrefixes());
     }
 
@@ -225,13 +228,24 @@ public final class TrustedDatabase {
         try {
             return proof.apply(source);
         } catch (UnprovedException e) {
-            boolean unsigned =
-                    e.getCause() instanceof ProofException cause && cause.step() == ProofException.Step.CHECKPOINT;
-            if (!unsigned) {
+            if (!lacksSignatures(e)) {
                 throw e;
             }
             return proof.apply(source.cosigned());
         }
+    }
+
+    static boolean lacksSignatures(UnprovedException failure) {
+        return failure.getCause() instanceof ProofException cause && cause.step() == ProofException.Step.CHECKPOINT;
+    }
+
+    /** How many members shall sign the evidence in the answer to a write. */
+    int signatures() {
+        return needsAllSignatures ? Checkpoint.SIGNATURES_MAX : Math.min(given.threshold(), Checkpoint.SIGNATURES_MAX);
+    }
+
+    void askForAllSignatures() {
+        needsAllSignatures = true;
     }
 
     // ---- Checkpoints, and the floor
@@ -251,7 +265,7 @@ public final class TrustedDatabase {
         return ledger(id, source).remembered();
     }
 
-    private long rememberedBlocks(LedgerId id) {
+    long rememberedBlocks(LedgerId id) {
         Checkpoint remembered = remembered(id);
         return remembered == null ? 0 : remembered.treeSize();
     }

@@ -12,6 +12,8 @@ import io.blockdb.client.ProvedReceipt;
 import io.blockdb.client.RefusedException;
 import io.blockdb.client.UnprovedException;
 import io.blockdb.client.Verdict.Caveat;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ApiResponse;
 import io.blockdb.client.wire.JsonTree;
 import io.blockdb.client.wire.Write;
 import io.blockdb.proof.Bundle;
@@ -22,6 +24,7 @@ import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.evidence.AttachedEvidence;
 import io.blockdb.proof.evidence.ProvedWrite;
 import io.blockdb.proof.evidence.SentWrites;
 import io.blockdb.proof.evidence.WriteProof;
@@ -60,6 +63,7 @@ public final class WriteCheck {
     private final Map<Key, ProvedCommit.Place> places = new HashMap<>();
     private final Map<TableName, Boolean> writeOnce = new HashMap<>(Map.of(TableName.DEFAULT, true));
     private @Nullable String spanning;
+    private volatile AttachedEvidence attached = AttachedEvidence.NONE;
 
     /** @throws UnprovedException if the database is another one, or cannot prove writes */
     public WriteCheck(TrustedDatabase trusted, Author onBehalfOf) {
@@ -103,6 +107,19 @@ public final class WriteCheck {
         if (write.expected() != null) {
             findings.leavesOpen(Caveat.CONDITIONS);
         }
+    }
+
+    /** The call that sends the noted writes, changed so that its answer brings the evidence for {@link #batch}. */
+    public <T> ApiCall<T> withEvidence(ApiCall<T> write) {
+        LedgerId home = trusted.ledgerOf(sent.get(0).table(), sent.get(0).key());
+        write.request().with("_signatures", trusted.signatures()).with("_since", trusted.rememberedBlocks(home));
+        ApiCall.Reader<ApiResponse, T> reader = response -> {
+            T commit = write.reader().read(response);
+            attached = AttachedEvidence.parse(response.body());
+            attached.consistency().forEach(each -> trusted.prefixesOf(home).offer(each.proof()));
+            return commit;
+        };
+        return new ApiCall<>(write.request(), reader, write.accepted());
     }
 
     /**
@@ -160,6 +177,18 @@ public final class WriteCheck {
     private boolean check(String id, boolean transaction, Function<ProofSource, @Nullable WriteProof> fetch) {
         SentWrites question =
                 new SentWrites(id, transaction, sent, Duration.ofNanos(System.nanoTime() - began), onBehalfOf);
+        WriteProof written = attached.written();
+        if (written != null) {
+            try {
+                accept(written, question);
+                return true;
+            } catch (UnprovedException e) {
+                if (!TrustedDatabase.lacksSignatures(e)) {
+                    throw e;
+                }
+                trusted.askForAllSignatures();
+            }
+        }
         return trusted.cosignedIfNeeded(from -> {
             WriteProof proof = fetch.apply(from);
             if (proof != null) {

@@ -37,20 +37,10 @@ public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, Lis
      * @return null if the server says that it has no such write
      */
     public static @Nullable WriteProof parse(byte[] json) throws MalformedException {
-        JsonReader reader = JsonReader.of(json);
-        WriteProof written = null;
-        for (String name = reader.firstName(); name != null; name = reader.nextName()) {
-            if (!name.equals("written")) {
-                reader.skipValue();
-            } else if (!reader.acceptNull()) {
-                written = read(reader);
-            }
-        }
-        reader.end();
-        return written;
+        return AttachedEvidence.parse(json).written();
     }
 
-    private static WriteProof read(JsonReader reader) throws MalformedException {
+    static WriteProof read(JsonReader reader) throws MalformedException {
         List<Bundle.Part> parts = null;
         Receipt request = null;
         List<byte @Nullable []> salts = null;

@@ -17,8 +17,13 @@ public final class HttpReplies {
 
     /** As {@link #success}, for a response that may be large. Its memory is counted while it is written. */
     public static void large(Context ctx, Json.Fields fields) throws IOException {
+        largeObject(ctx, Json.successful(fields));
+    }
+
+    /** As {@link #large}, with only these fields. */
+    public static void largeObject(Context ctx, Json.Fields fields) throws IOException {
         ChunkedBytes pieces = new ChunkedBytes();
-        Json.success(RequestMemory.of(ctx).counting(pieces), fields);
+        Json.write(RequestMemory.of(ctx).counting(pieces), fields);
         ctx.contentType(ContentNegotiation.JSON).result(pieces.stream());
     }
 

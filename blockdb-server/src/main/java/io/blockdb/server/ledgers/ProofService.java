@@ -152,7 +152,8 @@ public final class ProofService {
         }
     }
 
-    private boolean isHere(LedgerTarget target) throws IOException {
+    /** Whether this member holds a ledger. */
+    public boolean isHere(LedgerTarget target) throws IOException {
         NodeShards shards = node.shards();
         return shards == null || shards.store().isHere(target.shard());
     }
@@ -326,8 +327,8 @@ public final class ProofService {
         List<Bundle.Part> parts = new ArrayList<>();
         List<byte @Nullable []> salts = new ArrayList<>();
         for (int shard : completed(id)) {
-            WriteProof part =
-                    ask(shard, signatures, prover -> prover.ofTransaction(id, signatures > 1)).orElse(null);
+            WriteProof part = ask(shard, signatures, prover -> prover.ofTransaction(id, signatures > 1))
+                    .orElse(null);
             if (part == null) {
                 return null;
             }

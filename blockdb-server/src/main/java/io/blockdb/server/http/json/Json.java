@@ -59,7 +59,8 @@ public final class Json {
         }
     }
 
-    private static void write(OutputStream out, Fields fields) throws IOException {
+    /** As {@link #object}, into a stream. */
+    public static void write(OutputStream out, Fields fields) throws IOException {
         try (JsonGenerator json = FACTORY.createGenerator(out)) {
             json.writeStartObject();
             fields.write(json);
@@ -72,16 +73,12 @@ public final class Json {
         return object(successful(fields));
     }
 
-    private static Fields successful(Fields fields) {
+    /** The fields after {@code "success":true}. */
+    public static Fields successful(Fields fields) {
         return json -> {
             json.writeBooleanField("success", true);
             fields.write(json);
         };
-    }
-
-    /** As {@link #success(Fields)}, into a stream. */
-    public static void success(OutputStream out, Fields fields) throws IOException {
-        write(out, successful(fields));
     }
 
     /** Writes to a stream directly. Closing the generator does not close the stream. */

@@ -73,7 +73,8 @@ public record Api(
         HttpForwarder forwarder = new HttpForwarder(ledgers.holders());
         LedgerResolver targets = new LedgerResolver(ledgers.holders(), forwarder);
         SnapshotRead read = new SnapshotRead(node, ledgers.blocks(), config);
-        WriteResource writes = new WriteResource(node, answers, config, timeout);
+        EvidenceQueue evidence = new EvidenceQueue(node, ledgers.proofs(), traffic, timeout.dividedBy(10));
+        WriteResource writes = new WriteResource(node, answers, evidence, config, timeout);
         DocsResource docs = new DocsResource(gate::provider);
         List<Route> routes = Stream.of(
                         writes.routes(),

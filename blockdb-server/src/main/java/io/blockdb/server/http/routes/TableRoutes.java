@@ -19,7 +19,6 @@ import io.blockdb.server.http.StreamingJsonResponse;
 import io.blockdb.server.http.TablePaths;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.HttpProblem;
-import io.blockdb.server.http.json.Json;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
@@ -113,8 +112,9 @@ public final class TableRoutes {
                 ctx,
                 List.of(write),
                 onBehalfOf,
+                null,
                 200,
-                written -> Json.object(json -> EntryJson.commit(json, written.commit())));
+                written -> json -> EntryJson.commit(json, written.commit()));
     }
 
     /** Whether a table was created or has entries. */

@@ -108,7 +108,7 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
         });
     }
 
-    private static void write(JsonGenerator json, WriteProof proof, Bundle.@Nullable Part start) throws IOException {
+    static void write(JsonGenerator json, WriteProof proof, Bundle.@Nullable Part start) throws IOException {
         json.writeObjectFieldStart("written");
         json.writeArrayFieldStart("parts");
         for (Bundle.Part part : proof.parts()) {

@@ -11,6 +11,7 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpForwarder;
+import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.Preconditions;
 import io.blockdb.server.http.ProblemMapper;
 import io.blockdb.server.http.RequestBodyReader;
@@ -53,9 +54,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param node knows the leaders
  * @param answers runs the tasks that send the responses
+ * @param evidence serves the writes that ask for their evidence
  * @param timeout how long a request may take
  */
-record WriteResource(Node node, Executor answers, ServerConfig config, Duration timeout) {
+record WriteResource(Node node, Executor answers, EvidenceQueue evidence, ServerConfig config, Duration timeout) {
     private static final int REQUEST_ID_LENGTH_MAX = 128;
 
     List<Route> routes() {
@@ -73,9 +75,9 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
                         RequestBodyReader.first(config, this::batch)));
     }
 
-    /** Builds the response to a successful write. */
+    /** Gives the fields of the response to a successful write. */
     interface Answer {
-        byte[] of(WriteResult written);
+        Json.Fields of(WriteResult written);
     }
 
     private void put(Context ctx) throws IOException {
@@ -86,6 +88,7 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
                 ctx,
                 List.of(write),
                 request.onBehalfOf(),
+                EvidenceQueue.Request.of(ctx),
                 201,
                 written -> single(write, written, "Data stored successfully"));
     }
@@ -99,6 +102,7 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
                 ctx,
                 List.of(write),
                 HttpArguments.onBehalfOf(ctx),
+                EvidenceQueue.Request.of(ctx),
                 200,
                 written -> single(write, written, "Data deleted successfully"));
     }
@@ -112,7 +116,13 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
         for (Write write : writes) {
             ledgers.add(ids.get(store.shardOf(write.table(), write.key())));
         }
-        commit(ctx, writes, request.onBehalfOf(), 201, written -> many(written, ledgers));
+        commit(
+                ctx,
+                writes,
+                request.onBehalfOf(),
+                EvidenceQueue.Request.of(ctx),
+                201,
+                written -> many(written, ledgers));
     }
 
     private static Defaults defaults(Context ctx) {
@@ -122,9 +132,17 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
     /**
      * Commits writes, and answers.
      *
+     * @param asked null if the answer needs no evidence
      * @param created status of the answer if something was written
      */
-    void commit(Context ctx, List<Write> writes, Author onBehalfOf, int created, Answer answer) throws IOException {
+    void commit(
+            Context ctx,
+            List<Write> writes,
+            Author onBehalfOf,
+            EvidenceQueue.@Nullable Request asked,
+            int created,
+            Answer answer)
+            throws IOException {
         GuardedStore store = LedgerResolver.store(ctx);
         WriteBatch batch = new WriteBatch().onBehalfOf(onBehalfOf);
         for (Write write : writes) {
@@ -147,8 +165,30 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
                 ctx.header(HttpForwarder.LEADER, leader);
             }
             ctx.status(written.commit().existing() ? 200 : created);
-            return ctx.contentType(ContentNegotiation.JSON).result(answer.of(written));
+            Json.Fields commit = answer.of(written);
+            if (asked == null) {
+                return reply(ctx, commit);
+            }
+            ctx.future(() -> evidence.submit(asked, onBehalfOf, written).thenApply(proof -> reply(ctx, commit, proof)));
+            return ctx;
         }));
+    }
+
+    private static Context reply(Context ctx, Json.Fields commit) {
+        return ctx.contentType(ContentNegotiation.JSON).result(Json.object(commit));
+    }
+
+    /** The evidence counts against the memory budget. If it does not fit, the commit is answered alone. */
+    private static Context reply(Context ctx, Json.Fields commit, Json.Fields proof) {
+        try {
+            HttpReplies.largeObject(ctx, json -> {
+                commit.write(json);
+                proof.write(json);
+            });
+            return ctx;
+        } catch (IOException | RuntimeException noRoom) {
+            return reply(ctx, commit);
+        }
     }
 
     private CompletableFuture<WriteResult> limited(Context ctx, CompletableFuture<WriteResult> write) {
@@ -229,8 +269,8 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
         }
     }
 
-    private static byte[] single(Write write, WriteResult written, String message) {
-        return Json.success(json -> {
+    private static Json.Fields single(Write write, WriteResult written, String message) {
+        return Json.successful(json -> {
             json.writeStringField("message", message);
             EntryJson.key(json, write.key(), write.encoding());
             json.writeStringField("table", write.table().toString());
@@ -240,8 +280,8 @@ record WriteResource(Node node, Executor answers, ServerConfig config, Duration 
     }
 
     /** @param ledgers the ledger of each write. Writes to other ledgers than the first have no sequence yet */
-    private static byte[] many(WriteResult written, List<String> ledgers) {
-        return Json.success(json -> {
+    private static Json.Fields many(WriteResult written, List<String> ledgers) {
+        return Json.successful(json -> {
             json.writeNumberField("total_processed", ledgers.size());
             json.writeStringField("ledger_id", written.ledger());
             if (written.transaction() != null) {

@@ -94,9 +94,7 @@ final class FalseHistories {
     private void add(String name, UnaryOperator<String> evidence) {
         lie("a foreign write added " + name, () -> request -> {
             Reply reply = server.answer(withForeignWrite(request));
-            return request.target().contains("/ledger/written") && reply.body().contains("\"parts\"")
-                    ? reply.withBody(evidence.apply(reply.body()))
-                    : reply;
+            return reply.body().contains("\"written\":{") ? reply.withBody(evidence.apply(reply.body())) : reply;
         });
     }
 

@@ -152,7 +152,8 @@ public final class ProofService {
         }
     }
 
-    private boolean isHere(LedgerTarget target) throws IOException {
+    /** Whether this member holds a ledger. */
+    public boolean isHere(LedgerTarget target) throws IOException {
         NodeShards shards = node.shards();
         return shards == null || shards.store().isHere(target.shard());
     }

@@ -24,13 +24,18 @@ import io.blockdb.proof.VerifierKey;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 
 /** When checkpoints are signed, and what prevents that. */
 @Timeout(120)
@@ -142,6 +147,39 @@ class SigningTest {
             assertEquals("ledger/0000000001.seg", refused.file());
             assertEquals(1, db.newestCheckpoint().treeSize());
             db.put(bytes("other"), bytes("goes on"));
+        }
+    }
+
+    @Test
+    void eachSignatureReadsFromTheSegmentThatStaysOpen() throws IOException {
+        try (BlockDb db = open(options)) {
+            db.checkpoint();
+            put(db, 0, 1);
+            disk.failWhen((operation, path, number) ->
+                    operation == Operation.OPEN_READ && path.toString().endsWith(".seg"));
+            db.checkpoint();
+            disk.failWhen((operation, path, number) ->
+                    operation == Operation.READ && path.toString().endsWith(".seg"));
+            assertArrayEquals(bytes("value0"), db.receipt(bytes("key0")).value());
+            put(db, 1, 2);
+            assertThrows(IOException.class, db::checkpoint);
+            disk.clearFaults();
+        }
+        disk.assertNoOpenFiles();
+    }
+
+    /** The writer goes on in a file without a name, so the next start would not find these blocks. */
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void aSegmentThatWasReplacedIsNotSigned(@TempDir Path temp) throws IOException {
+        try (BlockDb db = BlockDb.open(
+                temp.resolve("db"), Options.defaults().withDiskReserve(0).withCheckpointIntervalMillis(0))) {
+            Checkpoint signed = db.checkpoint();
+            Path segment = temp.resolve("db/ledger/0000000001.seg");
+            Files.move(Files.copy(segment, temp.resolve("copy")), segment, StandardCopyOption.REPLACE_EXISTING);
+            put(db, 0, 1);
+            assertThrows(IOException.class, db::checkpoint);
+            assertEquals(signed, db.newestCheckpoint());
         }
     }
 

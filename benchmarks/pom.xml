@@ -45,6 +45,11 @@
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- The engines that BlockDB is compared with. -->
     <dependency>
       <groupId>org.rocksdb</groupId>

@@ -412,7 +412,12 @@ final class Tables {
                         .column("plain", row -> row.result(VerifiedPart.PLAIN))
                         .column("with its proof", row -> row.result(VerifiedPart.CHECKED))
                         .column("ratio", speed(VerifiedPart.CHECKED, VerifiedPart.PLAIN))
+                        .column("ratio without Bouncy Castle", speed(VerifiedPart.JDK_ONLY, VerifiedPart.PLAIN))
                         .column("the longest", median(VerifiedPart.CHECKED, MAX_MICROS, Figures::time)));
+        put(
+                "verified-space",
+                Table.of(Measured.rows(results, VerifiedPart.SPACE))
+                        .column("bytes on disk", median(VerifiedPart.STORED, Figure.BYTES, Figures::number)));
     }
 
     /** Every figure of every row, as lowest–median–highest. */

@@ -187,6 +187,17 @@ final class Members implements AutoCloseable {
         processes.get(member).destroyForcibly().onExit().join();
     }
 
+    /** Stops a member of BlockDB cleanly, and returns the bytes of its database on disk, without the log of Raft. */
+    long stopAndMeasure(int member) throws IOException {
+        processes.get(member).destroy();
+        processes.get(member).onExit().join();
+        long bytes = 0;
+        for (String part : List.of("ledger", "index", "tree")) {
+            bytes += Directories.diskBytes(directory.resolve("node" + member).resolve(part));
+        }
+        return bytes;
+    }
+
     /** Starts a member that was killed, and does not wait for it. */
     void restart(int member) throws IOException {
         processes.set(member, run(member));

@@ -1,5 +1,6 @@
 package io.blockdb.bench.servers;
 
+import io.blockdb.bench.load.Entries;
 import io.blockdb.bench.run.Child;
 import io.blockdb.bench.run.Figure;
 import io.blockdb.bench.run.Part;
@@ -10,6 +11,7 @@ import io.blockdb.client.Key;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +27,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
@@ -33,10 +37,13 @@ import picocli.CommandLine.Option;
 /** Measures the calls with a proof through the clients, each beside the same call without one. */
 @Command(name = "verified", description = "Measures verified and proved calls beside plain ones, through the clients.")
 public final class VerifiedPart extends Part {
-    // The group and the systems in the results.
+    // The groups and the systems in the results.
     public static final String CALLS = "calls with a proof";
+    public static final String SPACE = "space";
     public static final String PLAIN = "plain";
     public static final String CHECKED = "with its proof";
+    public static final String JDK_ONLY = "without Bouncy Castle";
+    public static final String STORED = "on disk";
 
     // The rows that the summary shows.
     public static final String GET = "verified get";
@@ -91,7 +98,34 @@ public final class VerifiedPart extends Part {
         fact("entries", String.format(Locale.ROOT, "%,d", entries));
         attempt("one server", this::alone);
         attempt("three members", this::cluster);
+        space("a lone put", 1, client -> client::put);
+        space("a lone put in a cluster", 3, client -> client::put);
+        space("a lone verified write", 1, client -> client.verified()::put);
         threads.shutdownNow();
+    }
+
+    /** The bytes on disk for each write that has a block to itself. */
+    private void space(String title, int count, Function<BlockDbClient, BiConsumer<Key, byte[]>> put) {
+        if (!title.matches(wanted)) {
+            return;
+        }
+        sample(SPACE, title, STORED, 1, () -> {
+            try (Members members = members(count, port)) {
+                members.start();
+                double writes = scaled(4_000, 100);
+                Entries data = Entries.fresh(0);
+                try (BlockDbClient client = client(count, port)) {
+                    for (int i = 0; i < writes; i++) {
+                        ByteBuffer key = ByteBuffer.allocate(Entries.KEY_BYTES);
+                        ByteBuffer value = ByteBuffer.allocate(Entries.VALUE_BYTES);
+                        data.key(key, 0);
+                        data.value(value, 0);
+                        put.apply(client).accept(Key.of(key.array()), value.array());
+                    }
+                }
+                return Map.of(Figure.BYTES, members.stopAndMeasure(members.leader()) / writes);
+            }
+        });
     }
 
     private void alone() throws Exception {
@@ -199,18 +233,37 @@ public final class VerifiedPart extends Part {
                 attempt("the warm-up of " + row.title, () -> {
                     row.checked.call();
                     row.plain.call();
-                    row.checked.call();
+                    withoutBouncyCastle(row.checked);
                 });
                 left -= 3 * seconds;
             }
         }
         rounds(round -> {
             for (Row row : rows) {
-                for (String system : turns(List.of(PLAIN, CHECKED), round)) {
-                    sample(CALLS, row.title, system, round, system.equals(PLAIN) ? row.plain : row.checked);
+                List<String> systems = row.script ? List.of(PLAIN, CHECKED) : List.of(PLAIN, CHECKED, JDK_ONLY);
+                for (String system : turns(systems, round)) {
+                    sample(
+                            CALLS,
+                            row.title,
+                            system,
+                            round,
+                            switch (system) {
+                                case PLAIN -> row.plain;
+                                case CHECKED -> row.checked;
+                                default -> () -> withoutBouncyCastle(row.checked);
+                            });
                 }
             }
         });
+    }
+
+    private static Map<Figure, Double> withoutBouncyCastle(Callable<Map<Figure, Double>> measurement) throws Exception {
+        System.setProperty("blockdb.bouncycastle", "false");
+        try {
+            return measurement.call();
+        } finally {
+            System.clearProperty("blockdb.bouncycastle");
+        }
     }
 
     private Row row(String title, Members servers, int count, Supplier<?> plain, Supplier<?> checked) {

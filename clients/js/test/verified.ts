@@ -73,7 +73,7 @@ describe("verified writes", { timeout: 240_000 }, () => {
     await assert.rejects(put(), unproved(/not the one that was written/));
     change(front, "batch", '"ttl_seconds":3600', '"ttl_seconds":360');
     await assert.rejects(put({ ttlSeconds: 3600 }), unproved(/another expiry/));
-    change(front, "written", /"request_id":"\w+"/, '"request_id":"old"');
+    front.on("batch", (asked) => front.passOn({ ...asked, headers: { ...asked.headers, "idempotency-key": "old" } }));
     await assert.rejects(put(), unproved(/another request/));
     const results = [{ sequence_number: old.sequence }];
     const claim = {
@@ -91,6 +91,26 @@ describe("verified writes", { timeout: 240_000 }, () => {
     const asked = front.asked.length;
     await assert.rejects(new BlockDb(front.url, { keys }).put("k", "v", options), /too old.*nothing was written/);
     assert.equal(front.asked.length, asked + 1);
+  });
+
+  test("take one request, unless the answer lacks valid proofs", async (t) => {
+    const { url, keys } = await single;
+    const front = await Front.start(t, url);
+    const db = new BlockDb(front.url, { keys });
+    const routes = async () => {
+      front.asked.length = 0;
+      await db.put("counted", "v", options);
+      return front.asked.map(({ path }) => path.split("?")[0].split("/").at(-1));
+    };
+    await routes();
+    assert.deepEqual(await routes(), ["batch"]);
+    front.alter("batch", (body) => body.replaceAll(/(?<="proof":\[").{8}/g, "AAAAAAAA"));
+    assert.deepEqual(await routes(), ["batch", "consistency"]);
+    change(front, "batch", "_signatures", "_ignored");
+    assert.deepEqual(await routes(), ["batch", "written", "consistency"]);
+    front.alter("_signatures=1", (body) => body.replace("— ", "— x"));
+    assert.ok((await routes()).includes("written"));
+    assert.deepEqual(await routes(), ["batch"]);
   });
 
   test("need no right to read", async () => {

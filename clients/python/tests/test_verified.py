@@ -1,6 +1,7 @@
 """Verified writes, moments and verdicts, with an honest server and with an older one."""
 
 import json
+import re
 from dataclasses import replace
 from datetime import date, datetime, timedelta, timezone
 
@@ -49,8 +50,34 @@ def test_an_equal_value_is_proved_only_in_a_table_that_is_write_once(db: Client,
         db.put("k", "v", table=name + "+", verify=True)
 
 
+def answer_without_evidence(proxy: Proxy) -> None:
+    proxy.rules["/batch"] = lambda asked: proxy.pass_on(replace(asked, path=asked.path.replace("_signatures", "_x")))
+
+
+def test_a_write_takes_one_request_unless_it_lacks_valid_proofs(proxied: Client, proxy: Proxy, table: str) -> None:
+    def routes() -> list[str]:
+        proxy.asked.clear()
+        assert proxied.put("k", "v", table=table, verify=True).verified
+        return [asked.path.split("?")[0].split("/")[-1] for asked in proxy.asked]
+
+    def alter(part: str, old: str, new: str) -> None:
+        proxy.rules.clear()
+        proxy.rules[part] = lambda asked: Reply(body=re.sub(old, new, proxy.pass_on(asked).body.decode()).encode())
+
+    routes()
+    assert routes() == ["batch"]
+    alter("/batch", r'(?<="proof":\[").{8}', "AAAAAAAA")
+    assert routes() == ["batch", "consistency"]
+    answer_without_evidence(proxy)
+    assert routes() == ["batch", "written", "consistency"]
+    alter("_signatures=1", "— ", "— x")
+    assert "written" in routes()
+    assert routes() == ["batch"]
+
+
 def test_a_write_without_its_proof_can_be_repeated(proxied: Client, proxy: Proxy, table: str) -> None:
     proxied.put("k", "v", table=table, verify=True)
+    answer_without_evidence(proxy)
     proxy.rules["/written"] = lambda asked: Reply(body=b'{"success":true,"written":null}')
     with pytest.raises(blockdb.OutcomeUnknownError) as unknown:
         proxied.put("k", "v", table=table, verify=True)

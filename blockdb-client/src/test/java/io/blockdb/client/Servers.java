@@ -13,6 +13,13 @@ final class Servers {
     /** Starts one on a free port of the loopback interface. It stops without waiting a second for idle connections. */
     static Server start(Path directory) throws IOException {
         return Server.start(ServerConfig.of(Map.of(
-                "database.data_dir", directory.toString(), "server.port", "0", "server.shutdown_timeout", "0s")));
+                "database.data_dir",
+                directory.toString(),
+                "server.port",
+                "0",
+                "server.shutdown_timeout",
+                "0s",
+                "server.request_timeout",
+                "300")));
     }
 }

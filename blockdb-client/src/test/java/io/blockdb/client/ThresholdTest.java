@@ -2,6 +2,7 @@ package io.blockdb.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
@@ -37,12 +38,14 @@ class ThresholdTest {
                 id,
                 "cluster.peers",
                 peers,
+                "server.request_timeout",
+                "600",
                 "cluster.election_timeout",
                 "2000")));
     }
 
     @Test
-    void everyReadIsSignedByBoth() throws Exception {
+    void everyCallIsSignedByBoth() throws Exception {
         int first = Ports.reserveForMember();
         int second = Ports.reserveForMember();
         String peers = "a:127.0.0.1:" + first + ",b:127.0.0.1:" + second;
@@ -71,6 +74,17 @@ class ThresholdTest {
                     assertArrayEquals(
                             name.getBytes(UTF_8),
                             client.getVerified(Key.of(name)).orElseThrow().value());
+                }
+            }
+            // One of the two is a follower.
+            for (Server member : List.of(a, b)) {
+                try (Front counting = Front.of(member.port());
+                        BlockDbClient client = BlockDbClient.builder(counting.url())
+                                .signers(signers, 2)
+                                .build()) {
+                    ProvedCommit commit = client.verified().put(Key.of("at " + member.port()), "v");
+                    assertEquals(2, commit.verdict().keys().size());
+                    assertEquals(0, counting.count("POST", "/api/v1/ledger/written?cosigned"));
                 }
             }
         }

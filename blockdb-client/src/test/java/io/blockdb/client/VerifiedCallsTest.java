@@ -92,6 +92,70 @@ class VerifiedCallsTest {
         assertTrue(verified.put(Key.of("once"), "v").existing());
     }
 
+    private List<String> routesOf(Runnable calls) {
+        front.requests.clear();
+        calls.run();
+        return front.requests.stream()
+                .map(request -> request.path().replaceAll("/api/v1/(ledger/)?(\\w+).*", "$2"))
+                .toList();
+    }
+
+    @Test
+    void aWriteTakesOneRequestUnlessTheAnswerLacksItsProofs() {
+        Key key = Key.of("t", "requests");
+        verified.put(key, "first");
+        assertEquals(List.of("put", "keys", "batch"), routesOf(() -> {
+            verified.put(key, "1");
+            verified.delete(key);
+            verified.write(new Batch().put(key, "2"));
+        }));
+
+        front.doing((request, self) -> self.passOn(new Front.Request(
+                request.method(), request.path().replace("_signatures", "_x"), request.headers(), request.body())));
+        assertEquals(List.of("put", "written", "consistency"), routesOf(() -> verified.put(key, "3")));
+    }
+
+    @Test
+    void aFalseConsistencyProofInTheAnswerProvesNothing() {
+        Key key = Key.of("t", "unconnected");
+        verified.put(key, "1");
+        front.doing((request, self) -> {
+            Front.Reply reply = self.passOn(request);
+            return reply.withText(reply.text().replaceAll("(?<=\"proof\":\\[\").{8}", "AAAAAAAA"));
+        });
+        OutcomeUnknownException unknown = assertThrows(OutcomeUnknownException.class, () -> verified.put(key, "2"));
+        assertEquals(LedgerConflictException.class, unknown.getCause().getClass());
+    }
+
+    @Test
+    void writesThatOvertakeEachOtherNeedNoFurtherRequest() {
+        Key key = Key.of("t", "overtaken");
+        verified.put(key, "first");
+        for (boolean onTheWayBack : List.of(false, true)) {
+            front.doing((request, self) -> {
+                beHonest();
+                Front.Reply early = onTheWayBack ? self.passOn(request) : null;
+                verified.put(key, "fast");
+                return onTheWayBack ? early : self.passOn(request);
+            });
+            assertEquals(List.of("put", "put"), routesOf(() -> verified.put(key, "slow")));
+        }
+    }
+
+    @Test
+    void evidenceWithoutTrustedSignaturesIsFetchedAgainFromAllMembers() {
+        Key key = Key.of("t", "unsigned");
+        front.doing((request, self) -> {
+            Front.Reply reply = self.passOn(request);
+            return request.path().contains("_signatures=1")
+                    ? reply.withText(reply.text().replace("— ", "— x"))
+                    : reply;
+        });
+        verified.put(key, "1");
+        assertEquals(List.of("put"), routesOf(() -> verified.put(key, "2")));
+        assertTrue(front.requests.get(0).path().contains("_signatures=64"));
+    }
+
     @Test
     void writesNameTheirEndUser() {
         Key key = Key.of("t", "invoice");

@@ -72,7 +72,8 @@ public final class DatabaseSettings {
     public static final Setting<Integer> INLINE_VALUE_LIMIT = TABLE.declare(
                     "inline_value_limit", smallSize(0, 64 * KB), "512B")
             .help(
-                    "Values up to this size are also stored in the index, where they are read faster. Larger ones are in the ledger only.");
+                    "Values up to this size are also stored in the index, where they are read faster. Larger ones are in the ledger only.",
+                    "A lower limit can cost space, because each larger value gets a frame of its own.");
     public static final Setting<Long> DISK_RESERVE = TABLE.declare("disk_reserve", size(0, TB), "4MB")
             .help("Free disk space that writes never use, in addition to what flushing the memtables needs.");
     public static final Setting<Long> DISK_WATERMARK = TABLE.declare("disk_watermark", size(0, TB), "128MB")

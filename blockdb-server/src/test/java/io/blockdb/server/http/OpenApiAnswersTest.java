@@ -141,7 +141,7 @@ class OpenApiAnswersTest {
         ask("put")
                 .body("{\"key\":\"/w==\",\"value\":\"\",\"encoding\":\"base64\"}")
                 .expect(201);
-        ask("batch").expect(201);
+        ask("batch").with("_signatures", 1).header("Idempotency-Key: b").expect(201);
         ask("batch").expect(200);
         ask("batch")
                 .body("{\"operations\":[{\"key\":\"new\",\"value\":\"\"},{\"key\":\"invoice-18\",\"value\":\"\"}]}")

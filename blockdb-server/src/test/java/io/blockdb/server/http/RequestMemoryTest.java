@@ -2,6 +2,7 @@ package io.blockdb.server.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -75,6 +76,11 @@ class RequestMemoryTest {
                     RunningServer.at(server.port()).post("/api/v1/batch", JsonTree.text(Map.of("operations", puts)));
             assertEquals(201, answer.status(), answer::toString);
             assertTrue(answer.body().length() > HttpResponseSender.AT_ONCE, answer::toString);
+
+            String other = JsonTree.text(Map.of("table", "other", "operations", puts));
+            answer = RunningServer.at(server.port()).post("/api/v1/batch?_signatures=1", other, "Idempotency-Key: r");
+            assertEquals(201, answer.status(), answer::toString);
+            assertFalse(answer.body().contains("\"written\""), "the evidence has no room");
         }
     }
 

@@ -18,10 +18,12 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
+import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.evidence.AttachedEvidence;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.proof.evidence.ProvedMoment;
 import io.blockdb.proof.evidence.ProvedWrite;
@@ -32,6 +34,7 @@ import io.blockdb.server.http.RunningServer.Answer;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,6 +47,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -69,7 +73,7 @@ class VerifiedCallsTest {
 
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
-        server = new TrialServer(directory, Map.of("auth.enabled", "true"));
+        server = new TrialServer(directory, Map.of("auth.enabled", "true", "server.request_timeout", "600"));
         http = RunningServer.at(server.port());
         db = server.node().database();
         db.createTable(TABLE, TablePolicy.VERSIONED, true);
@@ -150,6 +154,42 @@ class VerifiedCallsTest {
         assertRefused("another expiry", proof, batch("r1", new Write(TABLE, bytes("a"), bytes("1"), 9, null), delete));
         assertNull(written(http, "", "{\"request_id\":\"r1\"}", auditor));
         assertNull(written(http, "", "{}", writer));
+    }
+
+    @Test
+    void theAnswerToAWriteHasItsEvidenceAndContinuesTheCallersCheckpoint() throws Exception {
+        Checkpoint before = db.checkpoint();
+        String route = "/api/v1/put?table=t&_signatures=1&_since=";
+        String put = "{\"key\":\"attached\",\"value\":\"1\"}";
+        String id = "Idempotency-Key: attached";
+        assertEquals(400, http.post(route + 1, put, writer).status());
+        assertEquals(400, http.post(route + "-1", put, writer, id).status());
+        assertEquals(403, http.post(route + 1, put, reader, id).status());
+        assertNull(db.receipt(TABLE, bytes("attached")));
+
+        // The second header takes the way through Javalin.
+        for (String header : List.of("X-Way: fast", "X-HTTP-Method-Override: POST")) {
+            Answer answer = good(http.post(route + before.treeSize(), put, writer, id, header));
+            AttachedEvidence evidence = AttachedEvidence.parse(bytes(answer.body()));
+            ProvedWrite proved =
+                    Objects.requireNonNull(evidence.written()).verify(keys, batch("attached", write("attached", "1")));
+            evidence.consistency().get(0).verify(before, proved.checkpoints().get(0));
+        }
+        assertTrue(http.post(route + Long.MAX_VALUE, put, writer, id).body().endsWith("\"consistency\":[]}"));
+    }
+
+    @Test
+    void aWriteThatCannotBeSignedIsAnsweredWithItsCommit(@TempDir Path directory) throws Exception {
+        try (TrialServer keyless = new TrialServer(directory);
+                Stream<Path> files = Files.list(directory.resolve("keys"))) {
+            Files.delete(files.filter(file -> file.toString().endsWith(".pem"))
+                    .findAny()
+                    .orElseThrow());
+            Answer answer = RunningServer.at(keyless.port())
+                    .post("/api/v1/put?_signatures=1", "{\"key\":\"k\",\"value\":\"v\"}", "Idempotency-Key: r");
+            assertEquals(201, answer.status(), answer::toString);
+            assertNull(WriteProof.parse(bytes(answer.body())));
+        }
     }
 
     @Test
@@ -343,8 +383,21 @@ class VerifiedCallsTest {
 
     @Test
     void aCutBetweenACommitAndItsFinishNamesTheTransaction(@TempDir Path directory) throws Exception {
-        try (ShardedServers cluster = new ShardedServers(directory, 2, Map.of())) {
+        try (ShardedServers cluster = new ShardedServers(directory, 2, Map.of("server.request_timeout", "600"))) {
             overShards(cluster.member(0), 1);
+            Keyring ofShards = ShardProofsTest.keys(cluster.member(0), 1);
+            for (String key : List.of("a", "b", "c", "d")) {
+                String put = "{\"table\":\"t\",\"key\":\"" + key + "\",\"value\":\"v\"}";
+                Answer answer =
+                        cluster.member(0).post("/api/v1/put?_signatures=1&_since=1", put, "Idempotency-Key: " + key);
+                WriteProof proof = Objects.requireNonNull(
+                        WriteProof.parse(bytes(good(answer).body())));
+                assertEquals(
+                        1,
+                        proof.verify(ofShards, batch(key, write(key, "v")))
+                                .entries()
+                                .size());
+            }
         }
     }
 

@@ -73,7 +73,7 @@ public record Api(
         HttpForwarder forwarder = new HttpForwarder(ledgers.holders());
         LedgerResolver targets = new LedgerResolver(ledgers.holders(), forwarder);
         SnapshotRead read = new SnapshotRead(node, ledgers.blocks(), config);
-        EvidenceQueue evidence = new EvidenceQueue(node, ledgers.proofs(), traffic, timeout.dividedBy(10));
+        EvidenceQueue evidence = new EvidenceQueue(ledgers.proofs(), traffic, config);
         WriteResource writes = new WriteResource(node, answers, evidence, config, timeout);
         DocsResource docs = new DocsResource(gate::provider);
         List<Route> routes = Stream.of(

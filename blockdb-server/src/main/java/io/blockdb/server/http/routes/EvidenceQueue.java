@@ -6,6 +6,8 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.evidence.WriteProof;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.Json;
@@ -13,7 +15,6 @@ import io.blockdb.server.ledgers.LedgerTarget;
 import io.blockdb.server.ledgers.ProofService;
 import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.net.WriteResponseExecutor;
-import io.blockdb.server.node.Node;
 import io.blockdb.server.security.AccessGuard;
 import io.blockdb.service.WriteResult;
 import io.javalin.http.Context;
@@ -46,10 +47,12 @@ final class EvidenceQueue {
     private static final Json.Fields NOTHING = json -> {};
     private static final int RECENT_SIZES = 4;
 
-    private final Node node;
     private final ProofService proofs;
     private final SharedPortResources traffic;
+
+    /** How long an answer waits for its evidence. */
     private final Duration patience;
+
     private final Executor signing;
 
     /** A queue of its own, so that other members delay only the clients that need them. */
@@ -67,10 +70,11 @@ final class EvidenceQueue {
      * @param since the size of the client's checkpoint, or 0
      */
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
-    record Request(AccessGuard guard, byte[] id, int signatures, long since) {
+    record Request(AccessGuard guard, List<String> ledgers, byte[] id, int signatures, long since) {
         /** Null if it asks for none. Older servers ignore these parameters because of their underscore. */
-        static @Nullable Request of(Context ctx) {
+        static @Nullable Request of(Context ctx) throws IOException {
             int signatures = (int) HttpArguments.number(ctx, "_signatures", 1, Checkpoint.SIGNATURES_MAX, 0);
+            long since = HttpArguments.number(ctx, "_since", 0, Long.MAX_VALUE, 0);
             if (signatures == 0) {
                 return null;
             }
@@ -80,28 +84,26 @@ final class EvidenceQueue {
             }
             return new Request(
                     HttpArguments.guard(ctx),
+                    HttpArguments.guard(ctx).store().ledgers(),
                     id,
                     signatures == Checkpoint.SIGNATURES_MAX ? ProofService.ALL_SIGNATURES : signatures,
-                    HttpArguments.number(ctx, "_since", 0, Long.MAX_VALUE, 0));
+                    since);
         }
     }
 
-    /** @param patience how long an answer waits for its evidence */
-    EvidenceQueue(Node node, ProofService proofs, SharedPortResources traffic, Duration patience) {
-        this.node = node;
+    EvidenceQueue(ProofService proofs, SharedPortResources traffic, ServerConfig config) {
         this.proofs = proofs;
         this.traffic = traffic;
-        this.patience = patience;
+        this.patience = config.get(ServerSettings.REQUEST_TIMEOUT).dividedBy(10);
         this.signing = new WriteResponseExecutor(traffic.threads(), 1);
-        this.parallel =
-                new WriteResponseExecutor(traffic.threads(), traffic.pool().getMaxThreads() / 2);
+        this.parallel = new WriteResponseExecutor(traffic.threads(), config.get(ServerSettings.THREADS_MAX) / 2);
         this.cosigning = new WriteResponseExecutor(traffic.threads(), 1);
     }
 
     /** Completes with the further fields of the answer, which may be none. */
     CompletableFuture<Json.Fields> submit(Request request, Author onBehalfOf, WriteResult written) {
         CompletableFuture<Json.Fields> fields = new CompletableFuture<>();
-        Executor thread = node.shards() != null ? parallel : request.signatures > 1 ? cosigning : signing;
+        Executor thread = request.ledgers.size() > 1 ? parallel : request.signatures > 1 ? cosigning : signing;
         thread.execute(() -> {
             try {
                 complete(fields, request, onBehalfOf, written);
@@ -117,8 +119,7 @@ final class EvidenceQueue {
     private void complete(
             CompletableFuture<Json.Fields> fields, Request request, Author onBehalfOf, WriteResult written)
             throws IOException, MalformedException {
-        LedgerTarget home =
-                new LedgerTarget(request.guard, node.store().ledgers().indexOf(written.ledger()), false);
+        LedgerTarget home = new LedgerTarget(request.guard, request.ledgers.indexOf(written.ledger()), false);
         if (fields.isDone() || written.transaction() != null || !proofs.isHere(home)) {
             return;
         }

@@ -205,13 +205,11 @@ public final class Engine {
     }
 
     /** As {@code BlockDb.cosign}, for a tree that nobody needs to have signed yet. */
-    @Internal
     public Checkpoint cosign(long blocks, Hash root) throws IOException {
         return signing.get().cosign(blocks, root);
     }
 
     /** The block of an entry, from the cache of the receipts. It may lack the values that have their own frames. */
-    @Internal
     public LedgerBlock bodyOf(long sequence) throws IOException {
         return signing.get().bodyOf(sequence);
     }

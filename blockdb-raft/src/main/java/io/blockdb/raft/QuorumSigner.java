@@ -79,7 +79,7 @@ final class QuorumSigner {
         for (; ; ) {
             CompletableFuture<Checkpoint> round = rounds.compute(
                     signatures, (key, last) -> last != null && mayServe(last, blocks, signatures) ? last : mine);
-            if (round.equals(mine)) {
+            if (round == mine) {
                 break;
             }
             Checkpoint shared = Task.await(round);

@@ -78,6 +78,7 @@ describe("verified writes", { timeout: 240_000 }, () => {
     const results = [{ sequence_number: old.sequence }];
     const claim = {
       ...old,
+      written: undefined,
       success: true,
       existing: true,
       ledger_id: old.ledgerId,

@@ -129,13 +129,13 @@ class OpenApiAnswersTest {
         never.addAll(description.schemas().neverMet("Event", Asking.EVENT));
         never.removeIf(field -> field.startsWith("Move.")); // ShardReportsTest has the members for that.
         // This needs two batches in one block. VerifiedCallsTest has them.
-        never.removeIf(field -> field.startsWith("WriteProof.written.start"));
+        never.removeIf(field -> field.startsWith("WriteEvidence.start"));
         never.remove("Health.backup.locked_until"); // ContinuousBackupIT has the bucket with locks for that.
         return never;
     }
 
     private void writing() throws IOException {
-        ask("put").expect(201);
+        ask("put").with("_signatures", 1).header("Idempotency-Key: p").expect(201);
         ask("put").expect(200);
         ask("put").body("{\"key\":\"invoice-17\",\"value\":\"other\"}").expect(409);
         ask("put")

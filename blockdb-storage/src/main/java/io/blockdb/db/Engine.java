@@ -7,13 +7,16 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.db.commit.BlockAppender;
+import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.proof.Checkpoint;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,10 +36,12 @@ import org.jspecify.annotations.Nullable;
 public final class Engine {
     private final LedgerState state;
     private final BlockAppender appender;
+    private final Supplier<SigningService> signing;
 
-    Engine(LedgerState state, BlockAppender appender) {
+    Engine(LedgerState state, BlockAppender appender, Supplier<SigningService> signing) {
         this.state = state;
         this.appender = appender;
+        this.signing = signing;
     }
 
     LedgerState state() {
@@ -197,6 +202,16 @@ public final class Engine {
      */
     public LedgerCursor blocksFrom(long height) throws IOException {
         return state.blocksFrom(height);
+    }
+
+    /** As {@code BlockDb.cosign}, for a tree that nobody needs to have signed yet. */
+    public Checkpoint cosign(long blocks, Hash root) throws IOException {
+        return signing.get().cosign(blocks, root);
+    }
+
+    /** The block of an entry, from the cache of the receipts. It may lack the values that have their own frames. */
+    public LedgerBlock bodyOf(long sequence) throws IOException {
+        return signing.get().bodyOf(sequence);
     }
 
     /** Whether the ledger has entries that erase values. */

@@ -28,9 +28,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread. Calls block.
  *
  * @param checkpoints gives a checkpoint that covers every write answered before, such as {@code db::checkpoint}
- * @param cosigned whether those have the signatures of other members, which the database's newest checkpoint lacks
+ * @param cosigner null if the evidence of a write needs only the database's own signature
  */
-public record LedgerEvidence(BlockDb db, Task<Checkpoint> checkpoints, boolean cosigned) {
+public record LedgerEvidence(
+        BlockDb db, Task<Checkpoint> checkpoints, @Nullable Cosigner cosigner) {
+    /** Has several members sign. */
+    @FunctionalInterface
+    public interface Cosigner {
+        /** A checkpoint of at least this many blocks. */
+        Checkpoint covering(long blocks) throws IOException;
+    }
 
     /**
      * The evidence of a moment in this ledger.
@@ -99,7 +106,9 @@ public record LedgerEvidence(BlockDb db, Task<Checkpoint> checkpoints, boolean c
 
     private WriteProof batchEndingAt(long sequence) throws IOException {
         Receipt last = receipt(sequence);
-        LedgerBlock block = block(last.height());
+        LedgerBlock body = db.engine().bodyOf(sequence);
+        // No cache may hold a salt, because it can be erased.
+        LedgerBlock block = body.hasSaltedValues() ? block(last.height()) : body;
         Bundle.Part part;
         try {
             part = Bundle.Part.ofBatch(last, leaves(block));
@@ -117,8 +126,13 @@ public record LedgerEvidence(BlockDb db, Task<Checkpoint> checkpoints, boolean c
 
     /** A write is final, so any checkpoint that covers it will do. Each new one costs its holder a check. */
     private Receipt receipt(long sequence) throws IOException {
+        if (cosigner != null) {
+            return db.receipt(
+                    sequence,
+                    cosigner.covering(db.engine().bodyOf(sequence).header().height() + 1));
+        }
         try {
-            return cosigned ? db.receipt(sequence, checkpoints.run()) : db.receipt(sequence);
+            return db.receipt(sequence);
         } catch (CheckpointPendingException e) {
             return db.receipt(sequence, checkpoints.run());
         }
@@ -141,7 +155,7 @@ public record LedgerEvidence(BlockDb db, Task<Checkpoint> checkpoints, boolean c
 
     /** The part of a bundle that ends with the receipt of an entry in {@code _tx}. */
     public Bundle.Part part(Receipt outcome) throws IOException {
-        LedgerBlock block = block(outcome.height());
+        LedgerBlock block = db.engine().bodyOf(outcome.sequence());
         try {
             return Bundle.Part.of(outcome, leaves(block));
         } catch (MalformedException e) {

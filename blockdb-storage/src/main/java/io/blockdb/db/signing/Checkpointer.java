@@ -49,6 +49,7 @@ final class Checkpointer {
     private final KeyFiles files;
     private final LocalAnchor memory;
     private final SigningLock lock;
+    private final ReceiptBlockCache cache;
 
     /** Whether the anchor was read. Guarded by {@link #lock}. */
     private boolean remembered;
@@ -62,6 +63,8 @@ final class Checkpointer {
     /** The newest checkpoint that this object has signed itself. */
     private volatile @Nullable Checkpoint signedHere;
 
+    private volatile @Nullable LedgerKeys lastKeys;
+
     /**
      * A checkpoint that was signed and recorded in the anchor.
      *
@@ -74,11 +77,17 @@ final class Checkpointer {
     }
 
     /** @param replication null if this database signs nothing */
-    Checkpointer(OpenLedger open, Options options, DataDirectory directory, @Nullable Replication replication) {
+    Checkpointer(
+            OpenLedger open,
+            Options options,
+            DataDirectory directory,
+            @Nullable Replication replication,
+            ReceiptBlockCache cache) {
         this.open = open;
         this.ledger = open.ledger();
         this.options = options;
         this.replication = replication;
+        this.cache = cache;
         this.files = KeyFiles.of(directory, options);
         this.lock = new SigningLock(files.signers());
         this.memory = LocalAnchor.of(directory, options);
@@ -92,12 +101,15 @@ final class Checkpointer {
     /** The ledger's keys as readers see them. */
     LedgerKeys keys() throws IOException {
         Set<String> others = replication == null ? Set.of() : replication.otherNodes();
-        return LedgerKeys.read(
+        LedgerKeys keys = LedgerKeys.read(
                 open,
                 key -> others.isEmpty()
                         || key.node().equals(options.nodeName())
                         || files.has(key.key().keyId())
-                        || (!others.contains(key.node()) && files.outsideWith(key.key()) != null));
+                        || (!others.contains(key.node()) && files.outsideWith(key.key()) != null),
+                lastKeys);
+        lastKeys = keys;
+        return keys;
     }
 
     /** As {@link #keys}, after the signers have said which keys they have. */
@@ -166,14 +178,18 @@ final class Checkpointer {
     }
 
     private void requireExtends(Checkpoint signed) throws IOException {
+        requireExtends(signed.treeSize(), signed.root());
+    }
+
+    private void requireExtends(long size, Hash root) throws IOException {
         LedgerPoint head = ledger.head();
         long blocks = head == null ? 0 : head.blocks();
         String difference = null;
-        if (signed.treeSize() > blocks) {
-            difference = "the ledger has " + blocks + " blocks, a checkpoint of " + signed.treeSize() + " was signed";
-        } else if (!ledger.tree().rootAt(signed.treeSize()).equals(signed.root())) {
-            difference = "the first " + signed.treeSize() + " blocks have the root "
-                    + ledger.tree().rootAt(signed.treeSize()) + ", signed was " + signed.root();
+        if (size > blocks) {
+            difference = "the ledger has " + blocks + " blocks, a checkpoint of " + size + " was signed";
+        } else if (!ledger.tree().rootAt(size).equals(root)) {
+            difference = "the first " + size + " blocks have the root "
+                    + ledger.tree().rootAt(size) + ", signed was " + root;
         }
         if (difference != null) {
             throw new CannotSignException(
@@ -280,17 +296,15 @@ final class Checkpointer {
     }
 
     /**
-     * Signs what another node has signed, if this database has the same blocks. They are read back first, as for every signature.
+     * Signs the tree of another node, if this database has the same blocks. They are read back first, as for every signature.
      *
-     * @throws CannotSignException if nothing can be signed, or the other checkpoint contradicts this ledger
+     * @throws CannotSignException if nothing can be signed, or that tree contradicts this ledger
      */
-    Checkpoint cosign(Checkpoint other) throws IOException {
-        requireExtends(other);
+    Checkpoint cosign(long blocks, Hash root) throws IOException {
+        requireExtends(blocks, root);
         // The newest checkpoint may be one that was accepted from another member. Then it is not the answer.
-        Checkpoint known = covering(other.treeSize());
-        return Objects.equals(known, signedHere) && known.treeSize() == other.treeSize()
-                ? known
-                : signAgain(known, other.treeSize(), other.root());
+        Checkpoint known = covering(blocks);
+        return Objects.equals(known, signedHere) && known.treeSize() == blocks ? known : signAgain(known, blocks, root);
     }
 
     /** Signs a tree of at least this many blocks, with a confirmation. The anchor never gets that line. */
@@ -299,7 +313,7 @@ final class Checkpointer {
         return confirm(known, known, confirmation);
     }
 
-    /** As {@link #cosign(Checkpoint)}, with a confirmation. */
+    /** As {@link #cosign(long, Hash)}, with a confirmation. */
     Checkpoint cosign(Checkpoint other, StateConfirmation confirmation) throws IOException {
         requireExtends(other);
         return confirm(covering(other.treeSize()), other, confirmation);
@@ -388,6 +402,14 @@ final class Checkpointer {
         memory.requireReachable();
     }
 
+    /** Leaves the anchor as a plain note, which people and older releases can read. */
+    void leaveAnchorPlain() throws IOException {
+        if (!memory.leavePlain()) {
+            SignedCheckpoint unused =
+                    newest(); // The first look at the anchor checks it, and writes it as a plain note.
+        }
+    }
+
     /** Approximate number of bytes to read back before a checkpoint can cover all writes completed before the call. */
     long bytesToReadBack() throws IOException {
         LedgerPoint end = requireHead();
@@ -432,7 +454,7 @@ final class Checkpointer {
             open.sync();
         }
         ReadBackVerifier checked = readBackBehind(before);
-        if (!checked.advance(blocks, SLICE_BYTES)) {
+        if (!checked.advance(blocks, SLICE_BYTES, cache)) {
             return null;
         }
         Hash root = checked.root();

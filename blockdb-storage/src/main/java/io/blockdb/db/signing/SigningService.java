@@ -15,6 +15,7 @@ import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.OpenLedger;
+import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
@@ -64,8 +65,8 @@ public final class SigningService {
         this.open = open;
         this.options = options;
         this.replication = replication;
-        this.checkpointer = new Checkpointer(open, options, directory, replication);
         this.receipts = new ReceiptFactory(open);
+        this.checkpointer = new Checkpointer(open, options, directory, replication, receipts.blocks);
         this.rotator = new KeyRotator(open, writes, checkpointer, receipts, options);
         this.periodic = replication != null && !options.readOnly() && options.checkpointIntervalMillis() > 0;
         this.duty = duties.add(new Duty("signing", "signing checkpoints", this::signNewBlocks)
@@ -163,6 +164,11 @@ public final class SigningService {
         return receipts.of(sequence, covering);
     }
 
+    /** As {@code Engine.bodyOf}. */
+    public LedgerBlock bodyOf(long sequence) throws IOException {
+        return receipts.blocks.of(sequence).block();
+    }
+
     /** A checkpoint that covers an entry. */
     private Checkpoint covering(long sequence) throws IOException {
         Checkpointer.SignedCheckpoint newest = remembered();
@@ -251,13 +257,13 @@ public final class SigningService {
         checkpointer.accept(signed);
     }
 
-    /** As {@code BlockDb.cosign}. */
-    public Checkpoint cosign(Checkpoint other) throws IOException {
+    /** As {@code Engine.cosign}. */
+    public Checkpoint cosign(long blocks, Hash root) throws IOException {
         requireReplication();
-        return checkpointer.cosign(other);
+        return checkpointer.cosign(blocks, root);
     }
 
-    /** As {@link #cosign(Checkpoint)}, with a confirmation that the caller has checked. */
+    /** As {@link #cosign(long, Hash)}, with a confirmation that the caller has checked. */
     public Checkpoint cosign(Checkpoint other, StateConfirmation confirmation) throws IOException {
         requireReplication();
         return checkpointer.cosign(other, confirmation);
@@ -308,20 +314,16 @@ public final class SigningService {
     }
 
     /**
-     * Signs a checkpoint of the writes since the last one, if that does not take long. A failure does not keep the
-     * database from being closed.
+     * Signs a checkpoint of the writes since the last one, if that does not take long, and leaves the anchor as a plain
+     * note. A failure does not keep the database from being closed.
      */
     public void signAtClose() {
         LedgerPoint head = open.ledger().head();
-        if (replication == null
-                || options.readOnly()
-                || !options.checkpointAtClose()
-                || head == null
-                || open.hasFailed()) {
+        if (replication == null || options.readOnly() || head == null || open.hasFailed()) {
             return;
         }
         try {
-            long bytes = checkpointer.bytesToReadBack();
+            long bytes = options.checkpointAtClose() ? checkpointer.bytesToReadBack() : 0;
             if (bytes > CLOSE_BYTES_MAX) {
                 LOG.info(
                         "{} bytes were not read back and signed at close; the next open or the next request for a checkpoint does so",
@@ -331,6 +333,11 @@ public final class SigningService {
             }
         } catch (IOException | RuntimeException e) {
             LOG.warn("no checkpoint was signed at close: {}", e.getMessage(), e instanceof IOException ? null : e);
+        }
+        try {
+            checkpointer.leaveAnchorPlain();
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("the anchor keeps a form with which releases up to 0.2.0 do not sign: {}", e.getMessage());
         }
     }
 }

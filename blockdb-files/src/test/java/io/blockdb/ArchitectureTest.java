@@ -10,13 +10,13 @@ class ArchitectureTest extends ModuleRules {
 
     private static final Map<String, List<String>> MAY_USE = Map.of(
             "input",
-            List.of(),
+            List.of("base"),
             "text",
-            List.of("base", "input", "db", "service"),
+            List.of("base", "db", "service"),
             "settings",
             List.of("io", "proof", "signers", "db"),
             "xlsx",
-            List.of("text", "service"),
+            List.of("base", "text", "service"),
             "rows",
             List.of("base", "input", "text", "xlsx", "db"),
             "imports",

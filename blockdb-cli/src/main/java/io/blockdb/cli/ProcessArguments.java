@@ -1,6 +1,6 @@
 package io.blockdb.cli;
 
-import io.blockdb.text.Text;
+import io.blockdb.base.Utf8;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ final class ProcessArguments {
         int begin = 0;
         for (int i = 0; i < line.length; i++) {
             if (line[i] == 0) {
-                words.add(Text.decode(line, begin, i - begin));
+                words.add(Utf8.decode(line, begin, i - begin));
                 begin = i + 1;
             }
         }

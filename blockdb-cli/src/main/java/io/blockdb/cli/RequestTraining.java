@@ -2,6 +2,7 @@ package io.blockdb.cli;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.base.Hash;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -30,9 +31,7 @@ final class RequestTraining {
     public static void main(String[] args) throws IOException {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
         try (ServerSocket listener = new ServerSocket(0, 1, loopback)) {
-            Thread answerer = new Thread(() -> answer(listener));
-            answerer.setDaemon(true);
-            answerer.start();
+            DaemonThreads.start("blockdb-training", () -> answer(listener));
             List<String> command = new ArrayList<>(List.of("--url", "http://127.0.0.1:" + listener.getLocalPort()));
             command.addAll(List.of(args));
             Main.main(command.toArray(new String[0]));

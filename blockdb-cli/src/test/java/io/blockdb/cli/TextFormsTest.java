@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.blockdb.base.Utf8;
 import io.blockdb.cli.output.TerminalWidth;
 import io.blockdb.rows.LineInput;
 import io.blockdb.text.CountFormat;
@@ -79,8 +80,8 @@ final class TextFormsTest {
         assertEquals("größe", Text.shown("größe".getBytes(StandardCharsets.UTF_8)));
         assertEquals("0x00ff", Text.shown(new byte[] {0, -1}));
         assertEquals("a\\nb\\u0000\\u001b[1m\\u202e", Text.printable("a\nb\0\u001b[1m\u202e"));
-        assertNull(Text.decode(new byte[] {(byte) 0xed, (byte) 0xa0, (byte) 0x80}), "an encoded surrogate");
-        assertNull(Text.decode(new byte[] {(byte) 0xc0, (byte) 0x80}), "an overlong form");
+        assertNull(Utf8.decode(new byte[] {(byte) 0xed, (byte) 0xa0, (byte) 0x80}), "an encoded surrogate");
+        assertNull(Utf8.decode(new byte[] {(byte) 0xc0, (byte) 0x80}), "an overlong form");
     }
 
     @Test

@@ -1,12 +1,12 @@
 package io.blockdb.imports;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Utf8;
 import io.blockdb.imports.ReportLineSelector.Outcome;
 import io.blockdb.rows.ColumnType;
 import io.blockdb.rows.DialectDetector;
 import io.blockdb.rows.ImportLayout;
 import io.blockdb.rows.OperationLine;
-import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -47,8 +47,8 @@ public final class ImportJson {
         if (operation == null) {
             json.writeStringField("reason", outcome.reason());
         } else {
-            String key = Text.decode(operation.key());
-            String value = Text.decode(operation.value());
+            String key = Utf8.decode(operation.key());
+            String value = Utf8.decode(operation.value());
             json.writeStringField("table", operation.table().toString());
             if (key != null && value != null) {
                 json.writeStringField("key", key);

@@ -1,5 +1,6 @@
 package io.blockdb.input;
 
+import io.blockdb.base.Utf8;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

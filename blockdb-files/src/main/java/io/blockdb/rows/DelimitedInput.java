@@ -1,6 +1,6 @@
 package io.blockdb.rows;
 
-import io.blockdb.input.Utf8;
+import io.blockdb.base.Utf8;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import java.io.Closeable;

@@ -1,7 +1,7 @@
 package io.blockdb.rows;
 
+import io.blockdb.base.Utf8;
 import io.blockdb.text.CountFormat;
-import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -164,7 +164,7 @@ public final class DialectDetector {
         while (to < head.length && head[to] != '\n' && head[to] != '\r') {
             to++;
         }
-        return String.valueOf(Text.decode(head, from, to - from));
+        return String.valueOf(Utf8.decode(head, from, to - from));
     }
 
     private void skipToLine(long number) {

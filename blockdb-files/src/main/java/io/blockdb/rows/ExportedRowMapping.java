@@ -1,7 +1,7 @@
 package io.blockdb.rows;
 
 import io.blockdb.base.TableName;
-import io.blockdb.input.Utf8;
+import io.blockdb.base.Utf8;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
 import java.time.InstantSource;

@@ -1,6 +1,6 @@
 package io.blockdb.rows;
 
-import io.blockdb.input.Utf8;
+import io.blockdb.base.Utf8;
 import io.blockdb.text.UsageException;
 import java.nio.charset.Charset;
 import java.nio.charset.IllegalCharsetNameException;

@@ -1,8 +1,8 @@
 package io.blockdb.rows;
 
 import io.blockdb.base.TableName;
+import io.blockdb.base.Utf8;
 import io.blockdb.input.KeyTemplate;
-import io.blockdb.input.Utf8;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.OutputLineBuffer;
 import io.blockdb.text.UsageException;

@@ -1,8 +1,8 @@
 package io.blockdb.rows;
 
+import io.blockdb.base.Utf8;
 import io.blockdb.input.JsonInput;
 import io.blockdb.text.Sizes;
-import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.Closeable;
 import java.io.IOException;
@@ -74,7 +74,7 @@ public final class LineInput implements Closeable {
             throw new UsageException("the line is longer than " + Sizes.format(LINE_MAX));
         }
         int begin = begin();
-        @Nullable String text = Text.decode(line, begin, length - begin);
+        @Nullable String text = Utf8.decode(line, begin, length - begin);
         if (text == null) {
             throw new UsageException("the line is not valid UTF-8");
         }

@@ -1,5 +1,6 @@
 package io.blockdb.text;
 
+import io.blockdb.base.Utf8;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Locale;
@@ -22,7 +23,7 @@ public enum Encoding {
      */
     public byte[] decode(String what, String written) {
         byte[] bytes = switch (this) {
-            case TEXT -> Text.encode(written);
+            case TEXT -> Utf8.encode(written);
             case BASE64 -> canonicalBase64(written);
             case HEX -> hex(written);
         };

@@ -1,56 +1,15 @@
 package io.blockdb.text;
 
-import io.blockdb.input.Utf8;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
+import io.blockdb.base.Utf8;
 import java.util.HexFormat;
-import org.jspecify.annotations.Nullable;
 
-/** Bytes as text and back, strictly: nothing is replaced by U+FFFD or a question mark. */
+/** Shows bytes and texts to people. */
 public final class Text {
     private Text() {}
 
-    /** Decodes UTF-8. Returns null if the bytes are not valid UTF-8. */
-    public static @Nullable String decode(byte[] bytes) {
-        return decode(bytes, 0, bytes.length);
-    }
-
-    /** Decodes {@code bytes[offset, offset + length)}. Returns null if they are not valid UTF-8. */
-    public static @Nullable String decode(byte[] bytes, int offset, int length) {
-        return Utf8.isValid(bytes, offset, offset + length)
-                ? new String(bytes, offset, length, StandardCharsets.UTF_8)
-                : null;
-    }
-
-    /** Encodes a text as UTF-8. Returns null if it has a lone surrogate. */
-    public static byte @Nullable [] encode(String text) {
-        if (!hasSurrogates(text)) {
-            return text.getBytes(StandardCharsets.UTF_8);
-        }
-        try {
-            ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-            byte[] bytes = new byte[encoded.remaining()];
-            encoded.get(bytes);
-            return bytes;
-        } catch (CharacterCodingException e) {
-            return null;
-        }
-    }
-
-    private static boolean hasSurrogates(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            if (Character.isSurrogate(text.charAt(i))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** Formats bytes for people: as text, or as {@code 0x} and hex digits if they are not UTF-8. */
     public static String shown(byte[] bytes) {
-        String text = decode(bytes);
+        String text = Utf8.decode(bytes);
         return text == null ? "0x" + HexFormat.of().formatHex(bytes) : printable(text);
     }
 

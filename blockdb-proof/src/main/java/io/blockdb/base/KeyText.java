@@ -1,8 +1,5 @@
 package io.blockdb.base;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /** Shows keys in messages. */
@@ -14,16 +11,9 @@ public final class KeyText {
 
     /** A key as text in quotes, or in hex if it is not plain text. A long one is shortened. */
     public static String of(byte[] key) {
-        try {
-            String text = StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(key))
-                    .toString();
-            if (text.chars().noneMatch(Character::isISOControl)) {
-                return "'" + shortened(text) + "'";
-            }
-        } catch (CharacterCodingException e) {
-            // Shown in hex.
+        String text = Utf8.decode(key);
+        if (text != null && text.chars().noneMatch(Character::isISOControl)) {
+            return "'" + shortened(text) + "'";
         }
         return "0x" + shortened(HexFormat.of().formatHex(key, 0, Math.min(key.length, SHOWN_MAX)));
     }

@@ -1,5 +1,6 @@
 package io.blockdb.proof;
 
+import io.blockdb.base.DaemonThreads;
 import java.lang.reflect.Method;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
@@ -103,11 +104,7 @@ final class Ed25519 {
             return verifies(publicKey, message, signed, null);
         }
         if (CHECKS.incrementAndGet() == SLOW_CHECKS) {
-            Thread loading = new Thread(
-                    () -> bouncyCastle = BouncyCastleVerifier.load(Ed25519.class.getClassLoader()),
-                    "blockdb-load-ed25519");
-            loading.setDaemon(true);
-            loading.start();
+            DaemonThreads.start("blockdb-load-ed25519", () -> bouncyCastle = BouncyCastleVerifier.load(Ed25519.class.getClassLoader()));
         }
         return verifies(publicKey, message, signed, bouncyCastle);
     }

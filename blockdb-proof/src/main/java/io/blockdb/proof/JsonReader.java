@@ -2,9 +2,7 @@ package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
+import io.blockdb.base.Utf8;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +21,6 @@ public final class JsonReader {
     private static final int ESCAPED_DIGITS = 4;
 
     /** What the JDK's fast decoder makes of bytes that are not UTF-8. */
-    private static final char REPLACEMENT = 0xfffd;
 
     private final String text;
     private int at;
@@ -57,18 +54,11 @@ public final class JsonReader {
 
     /** Decodes UTF-8 strictly. */
     static String decode(byte[] utf8) throws MalformedException {
-        String lenient = new String(utf8, StandardCharsets.UTF_8);
-        if (lenient.indexOf(REPLACEMENT) < 0) {
-            return lenient;
-        }
-        try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(utf8))
-                    .toString();
-        } catch (CharacterCodingException e) {
+        String text = Utf8.decode(utf8);
+        if (text == null) {
             throw new MalformedException("it is not UTF-8");
         }
+        return text;
     }
 
     private MalformedException malformed(String what) {

@@ -1,8 +1,6 @@
 package io.blockdb.proof;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
+import io.blockdb.base.Utf8;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,11 +25,9 @@ final class PlainText {
     }
 
     private static @Nullable String problemOfUnicode(byte[] array, int offset, int length, String what) {
-        CharSequence text;
-        try {
-            text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(array, offset, length));
-        } catch (CharacterCodingException e) {
-            return what + " is not UTF-8 (" + e.getMessage() + ")";
+        String text = Utf8.decode(array, offset, length);
+        if (text == null) {
+            return what + " is not UTF-8";
         }
         for (int i = 0; i < text.length(); i++) {
             if (Character.isISOControl(text.charAt(i))) {

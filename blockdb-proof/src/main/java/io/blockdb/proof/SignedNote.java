@@ -2,8 +2,8 @@ package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
+import io.blockdb.base.Utf8;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -68,14 +68,11 @@ public final class SignedNote {
      * @throws MalformedException if they are not UTF-8
      */
     public static String decode(byte[] note) throws MalformedException {
-        try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(note))
-                    .toString();
-        } catch (CharacterCodingException e) {
+        String text = Utf8.decode(note);
+        if (text == null) {
             throw new MalformedException("checkpoint is not UTF-8");
         }
+        return text;
     }
 
     /**

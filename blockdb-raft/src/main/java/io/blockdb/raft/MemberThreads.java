@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.base.DaemonThreads;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -58,14 +59,14 @@ final class MemberThreads {
 
         /** Reads and hashes proposals before they are applied. */
         final ExecutorService decoders =
-                Executors.newFixedThreadPool(Math.min(4, CORES), task -> daemon(task, "blockdb-proposals"));
+                Executors.newFixedThreadPool(Math.min(4, CORES), DaemonThreads.named("blockdb-proposals"));
 
         /** Runs what is due at a time, and must not wait. */
         private final ScheduledExecutorService timer =
-                Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "blockdb-member"));
+                Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("blockdb-member"));
 
         /** Runs what may wait. */
-        final ExecutorService workers = Executors.newCachedThreadPool(task -> daemon(task, "blockdb-member-work"));
+        final ExecutorService workers = Executors.newCachedThreadPool(DaemonThreads.named("blockdb-member-work"));
 
         /** Null if there is a turn for each shard. */
         private final @Nullable Semaphore turns;
@@ -85,12 +86,6 @@ final class MemberThreads {
 
     MemberThreads(SharedPools shared) {
         this.shared = shared;
-    }
-
-    static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Options;
 import io.blockdb.db.Resources;
@@ -48,7 +49,7 @@ public final class ShardedMember implements AutoCloseable {
     private final RaftHost host;
     private final LocalReplicas local;
     private final ExecutorService workers =
-            Executors.newCachedThreadPool(task -> MemberThreads.daemon(task, "blockdb-shards"));
+            Executors.newCachedThreadPool(DaemonThreads.named("blockdb-shards"));
     private final Calls calls;
     private final ShardLocator locator;
     private final Duties duties = new Duties();

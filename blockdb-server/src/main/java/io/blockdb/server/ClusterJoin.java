@@ -1,5 +1,6 @@
 package io.blockdb.server;
 
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerEntries;
@@ -64,9 +65,7 @@ final class ClusterJoin {
             return CompletableFuture.failedFuture(stillJoining());
         }
         CompletableFuture<?> answer = new CompletableFuture<>();
-        Thread thread = new Thread(() -> run(address, answer), "blockdb-join");
-        thread.setDaemon(true);
-        thread.start();
+        DaemonThreads.start("blockdb-join", () -> run(address, answer));
         return answer;
     }
 

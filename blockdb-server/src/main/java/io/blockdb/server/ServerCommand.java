@@ -2,6 +2,7 @@ package io.blockdb.server;
 
 import io.blockdb.access.Principal;
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.BackupSettings;
 import io.blockdb.server.config.ConfigException;
@@ -215,14 +216,10 @@ final class ServerCommand {
 
     /** Jetty needs these slow parts of the JDK at the end of the start. Another core prepares them meanwhile. */
     private static void preload() {
-        Thread thread = new Thread(
-                () -> {
+        DaemonThreads.start("blockdb-preload", () -> {
                     var unusedBeans = ManagementFactory.getPlatformMBeanServer();
                     var unusedLocales = Locale.getAvailableLocales();
-                },
-                "blockdb-preload");
-        thread.setDaemon(true);
-        thread.start();
+                });
     }
 
     /** Done first: a signal without a handler ends the process immediately. */
@@ -233,18 +230,14 @@ final class ServerCommand {
     }
 
     private void stopAtEof() {
-        Thread thread = new Thread(
-                () -> {
+        DaemonThreads.start("blockdb-input", () -> {
                     try {
                         System.in.transferTo(OutputStream.nullOutputStream());
                     } catch (IOException e) {
                         err.println("Warning: standard input cannot be read: " + e.getMessage());
                     }
                     stop.complete(null);
-                },
-                "blockdb-input");
-        thread.setDaemon(true);
-        thread.start();
+                });
     }
 
     /** The first signal stops the server normally, the second ends the process immediately. */

@@ -1,11 +1,11 @@
 package io.blockdb.db;
 
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.db.index.MemtableMemory;
 import io.blockdb.db.index.SharedResources;
 import io.blockdb.sstable.PageCache;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Memory and threads that several open databases of one process share. Without it, each database has its own.
@@ -38,12 +38,7 @@ public final class Resources implements AutoCloseable {
             throw new IllegalArgumentException(
                     "memory for memtables and threads must be more than 0, not " + memtableMemory + " and " + threads);
         }
-        AtomicInteger number = new AtomicInteger();
-        ScheduledExecutorService pool = Executors.newScheduledThreadPool(threads, task -> {
-            Thread thread = new Thread(task, "blockdb-maintenance-" + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        });
+        ScheduledExecutorService pool = Executors.newScheduledThreadPool(threads, DaemonThreads.numbered("blockdb-maintenance-"));
         this.shared = new SharedResources(new PageCache(pageCacheSize), new MemtableMemory(memtableMemory), pool);
     }
 

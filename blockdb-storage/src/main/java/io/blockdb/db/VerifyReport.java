@@ -2,9 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
+import io.blockdb.base.Utf8;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -117,16 +115,12 @@ public record VerifyReport(
         }
 
         private static String shown(byte[] key) {
-            try {
-                String text = StandardCharsets.UTF_8
-                        .newDecoder()
-                        .decode(ByteBuffer.wrap(key))
-                        .toString();
+            String text = Utf8.decode(key);
+            if (text != null) {
                 return text.length() <= KEY_SHOWN ? text : text.substring(0, KEY_SHOWN) + "...";
-            } catch (CharacterCodingException e) {
+            }
                 String hex = HexFormat.of().formatHex(key, 0, Math.min(key.length, KEY_SHOWN / 2));
                 return "0x" + hex + (key.length > KEY_SHOWN / 2 ? "..." : "");
-            }
         }
     }
 

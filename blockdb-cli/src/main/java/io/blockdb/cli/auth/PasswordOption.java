@@ -1,7 +1,7 @@
 package io.blockdb.cli.auth;
 
+import io.blockdb.base.Utf8;
 import io.blockdb.cli.frame.CliSession;
-import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.Console;
 import java.io.FileInputStream;
@@ -68,7 +68,7 @@ final class PasswordOption {
         int length = bytes.length;
         length -= length > 0 && bytes[length - 1] == '\n' ? 1 : 0;
         length -= length > 0 && bytes[length - 1] == '\r' ? 1 : 0;
-        String text = Text.decode(bytes, 0, length);
+        String text = Utf8.decode(bytes, 0, length);
         Arrays.fill(bytes, (byte) 0);
         if (text == null) {
             throw new UsageException(what + " is not valid UTF-8");

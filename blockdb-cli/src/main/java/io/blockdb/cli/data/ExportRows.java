@@ -1,10 +1,10 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
+import io.blockdb.base.Utf8;
 import io.blockdb.cli.output.CsvWriter;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.TableInfo;
-import io.blockdb.input.Utf8;
 import io.blockdb.rows.DataFormat;
 import io.blockdb.rows.TableLine;
 import io.blockdb.text.OutputLineBuffer;

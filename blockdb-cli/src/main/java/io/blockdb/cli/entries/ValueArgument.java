@@ -1,9 +1,9 @@
 package io.blockdb.cli.entries;
 
+import io.blockdb.base.Utf8;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.Sizes;
-import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import io.blockdb.text.WriteLimits;
 import java.io.BufferedInputStream;
@@ -74,7 +74,7 @@ final class ValueArgument {
             throw new UsageException("the value is too large: at most " + Sizes.format(WriteLimits.VALUE_BYTES)
                     + " are allowed, and " + what + " has more");
         }
-        if (encoding == Encoding.TEXT && Text.decode(bytes) == null) {
+        if (encoding == Encoding.TEXT && Utf8.decode(bytes) == null) {
             throw new UsageException(what + " is not valid UTF-8");
         }
         if (encoding == null || !digits) {

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonStreamContext;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
-import io.blockdb.text.Text;
+import io.blockdb.base.Utf8;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ record JsonbValue(String json, List<FieldColumn> fields) {
 
     /** Converts a value. Returns null if it is not JSON, or is nested too deeply. */
     static @Nullable JsonbValue of(byte[] value) {
-        String text = Text.decode(value);
+        String text = Utf8.decode(value);
         if (text == null) {
             return null;
         }

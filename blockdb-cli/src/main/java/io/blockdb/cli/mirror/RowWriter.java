@@ -3,10 +3,10 @@ package io.blockdb.cli.mirror;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
+import io.blockdb.base.Utf8;
 import io.blockdb.cli.postgres.SqlSession;
 import io.blockdb.client.wire.EntryCalls.WatchedEntry;
 import io.blockdb.db.Revision;
-import io.blockdb.text.Text;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -87,7 +87,7 @@ final class RowWriter {
 
     /** A text that no other key has. Only a key that is not shown as it is begins with {@code \x}. */
     private static String key(byte[] key) {
-        String text = Text.decode(key);
+        String text = Utf8.decode(key);
         if (text != null && key.length <= KEY_BYTES_MAX && text.indexOf(0) < 0 && !text.startsWith("\\x")) {
             return text;
         }

@@ -1,6 +1,6 @@
 package io.blockdb.cli.output;
 
-import io.blockdb.text.Text;
+import io.blockdb.base.Utf8;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
@@ -55,7 +55,7 @@ public interface Rows extends Closeable {
     /** Whether all keys and values among the cells are text. */
     static boolean allText(@Nullable Object[] cells) {
         for (Object cell : cells) {
-            if (cell instanceof byte[] bytes && Text.decode(bytes) == null) {
+            if (cell instanceof byte[] bytes && Utf8.decode(bytes) == null) {
                 return false;
             }
         }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.Author;
+import io.blockdb.base.Utf8;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.client.wire.JsonTree;
@@ -61,7 +62,7 @@ final class BundleReport {
 
     private static void entry(JsonGenerator json, ProvedTransaction.Part part, int index) throws IOException {
         EntryLeaf entry = part.entries().get(index);
-        String key = Text.decode(entry.key());
+        String key = Utf8.decode(entry.key());
         json.writeStartObject();
         json.writeStringField("ledger_id", part.ledger().toString());
         json.writeNumberField("sequence_number", part.sequence(index));

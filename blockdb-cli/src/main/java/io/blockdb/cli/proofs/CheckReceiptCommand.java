@@ -1,6 +1,7 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.base.Author;
+import io.blockdb.base.Utf8;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
@@ -332,7 +333,7 @@ public final class CheckReceiptCommand extends BaseCommand {
 
     /** What follows the length of a proved value: the value on one line, safe for a terminal. */
     private static String shown(byte[] value) {
-        String text = Text.decode(value);
+        String text = Utf8.decode(value);
         String part = "; --output json has all of it, and it begins";
         if (text == null) {
             return (value.length > SHOWN_BINARY_BYTES ? part : ",") + " in hex: "
@@ -346,7 +347,7 @@ public final class CheckReceiptCommand extends BaseCommand {
 
     /** Formats bytes unambiguously: a backslash in the text is doubled, unlike one that begins an escape. */
     static String exactly(byte[] bytes) {
-        String text = Text.decode(bytes);
+        String text = Utf8.decode(bytes);
         return text == null ? Text.shown(bytes) : exactly(text);
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.base.Utf8;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.Rows;
@@ -7,7 +8,6 @@ import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
-import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -108,7 +108,7 @@ final class VerifyFields {
         if (key == null) {
             fields.put("key", null);
         } else {
-            String text = Text.decode(key);
+            String text = Utf8.decode(key);
             fields.put("key", text != null ? text : Base64.getEncoder().encodeToString(key));
             fields.put("encoding", text != null ? "text" : "base64");
         }

@@ -1,5 +1,6 @@
 package io.blockdb.client.wire;
 
+import io.blockdb.base.DaemonThreads;
 import java.io.IOException;
 import java.net.Proxy;
 import java.net.ProxySelector;
@@ -88,17 +89,13 @@ public final class SocketPool {
                 HttpSocket.close(channel);
             }
         });
-        Thread thread = new Thread(
-                () -> {
+        DaemonThreads.start("blockdb-client-connect", () -> {
                     try {
                         opened.complete(HttpSocket.connect(channel, server, options));
                     } catch (IOException | RuntimeException e) {
                         opened.completeExceptionally(e);
                     }
-                },
-                "blockdb-client-connect");
-        thread.setDaemon(true);
-        thread.start();
+                });
         return opened;
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.server.feed;
 
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.server.feed.WatchRefusedException.Reason;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.node.Node;
@@ -15,7 +16,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -87,17 +87,8 @@ public final class Feed implements AutoCloseable {
         this.renewals = workers.scheduleWithFixedDelay(this::renew, renewal, renewal, TimeUnit.NANOSECONDS);
     }
 
-    static ThreadFactory daemons(String name) {
-        AtomicInteger number = new AtomicInteger();
-        return task -> {
-            Thread made = new Thread(task, name + number.incrementAndGet());
-            made.setDaemon(true);
-            return made;
-        };
-    }
-
     static ScheduledThreadPoolExecutor pool(String name, int threads) {
-        ScheduledThreadPoolExecutor pool = new ScheduledThreadPoolExecutor(threads, daemons(name));
+        ScheduledThreadPoolExecutor pool = new ScheduledThreadPoolExecutor(threads, DaemonThreads.numbered(name));
         pool.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         return pool;
     }

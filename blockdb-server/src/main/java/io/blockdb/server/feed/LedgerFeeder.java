@@ -1,5 +1,6 @@
 package io.blockdb.server.feed;
 
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.LedgerFeed;
 import java.io.IOException;
@@ -16,9 +17,7 @@ final class LedgerFeeder implements Feeder {
         this.source = source;
         this.dispatcher = new FeedDispatcher(source, host.senders(), host.events(), host.behind(), host.tick());
         this.catchUp = new CatchUpFeeder(source, host.workers(), host.events(), dispatcher::join, host.cutter());
-        this.thread = new Thread(dispatcher, "feed");
-        thread.setDaemon(true);
-        thread.start();
+        this.thread = DaemonThreads.start("feed", dispatcher);
     }
 
     @Override

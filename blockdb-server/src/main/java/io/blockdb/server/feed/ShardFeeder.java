@@ -1,5 +1,6 @@
 package io.blockdb.server.feed;
 
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.base.LedgerId;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.feed.WatchRefusedException.Reason;
@@ -51,7 +52,7 @@ final class ShardFeeder implements Feeder {
     private final ShardTailDispatcher tails;
     private final Map<Watcher, WatchProgress> watchers = new ConcurrentHashMap<>();
     private final Semaphore pages = new Semaphore(PAGES_AT_ONCE, true);
-    private final ExecutorService perShard = Executors.newCachedThreadPool(Feed.daemons("feed-shard-"));
+    private final ExecutorService perShard = Executors.newCachedThreadPool(DaemonThreads.numbered("feed-shard-"));
     /** They wait for other members. The workers of the feed must not, because they renew rights. */
     private final ScheduledThreadPoolExecutor mergers;
 

@@ -3,7 +3,7 @@ package io.blockdb.server.feed;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.LedgerId;
-import io.blockdb.input.Utf8;
+import io.blockdb.base.Utf8;
 import io.blockdb.service.StoreException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

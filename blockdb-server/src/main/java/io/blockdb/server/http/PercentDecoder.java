@@ -1,8 +1,7 @@
 package io.blockdb.server.http;
 
+import io.blockdb.base.Utf8;
 import io.blockdb.server.http.json.HttpProblem;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -44,14 +43,11 @@ final class PercentDecoder {
 
     /** Decodes UTF-8; throws a {@link HttpProblem} if the bytes are not valid. */
     static String utf8(String what, byte[] bytes) {
-        try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
-        } catch (CharacterCodingException e) {
+        String text = Utf8.decode(bytes);
+        if (text == null) {
             throw notText(what);
         }
+        return text;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.blockdb.server.node;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.BlockDb;
@@ -83,11 +84,7 @@ final class DatabaseSupervisor {
         this.directory = directory;
         this.options = options.withOpeningCancelled(() -> stopped);
         this.probe = new DiskProbe(options.environment().fileSystem(), directory, options.diskReserve() + ROOM_TO_OPEN);
-        this.thread = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread created = new Thread(task, "blockdb-supervisor");
-            created.setDaemon(true);
-            return created;
-        });
+        this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("blockdb-supervisor"));
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 

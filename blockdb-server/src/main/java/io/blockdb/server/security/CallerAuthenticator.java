@@ -3,6 +3,7 @@ package io.blockdb.server.security;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Principal;
 import io.blockdb.access.TokenText;
+import io.blockdb.base.Utf8;
 import io.blockdb.db.Principals;
 import io.blockdb.db.duty.Duties;
 import io.blockdb.server.config.AuthSettings;
@@ -13,9 +14,6 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.Task;
 import io.blockdb.settings.SettingValues;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -389,16 +387,11 @@ public final class CallerAuthenticator {
 
     private static String[] basic(String shown) {
         try {
-            byte[] decoded = Base64.getDecoder().decode(shown);
-            String text = StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(decoded))
-                    .toString();
-            int colon = text.indexOf(':');
-            if (colon >= 0) {
-                return new String[] {text.substring(0, colon), text.substring(colon + 1)};
+            String text = Utf8.decode(Base64.getDecoder().decode(shown));
+            if (text != null && text.contains(":")) {
+                return text.split(":", 2);
             }
-        } catch (CharacterCodingException | IllegalArgumentException e) {
+        } catch (IllegalArgumentException e) {
             throw new UnauthorizedException(BASIC_FORM);
         }
         throw new UnauthorizedException(BASIC_FORM);

@@ -1,6 +1,7 @@
 package io.blockdb.server.transactions;
 
 import io.blockdb.base.Author;
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
@@ -105,14 +106,8 @@ public final class OpenTransactions implements AutoCloseable {
                 node.shards() == null ? THREADS_MIN : THREADS_FOR_SHARDS,
                 2 * Runtime.getRuntime().availableProcessors());
         this.threads = new ThreadPoolExecutor(
-                most, most, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), OpenTransactions::daemon);
+                most, most, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), DaemonThreads.named("blockdb-transactions"));
         threads.allowCoreThreadTimeOut(true);
-    }
-
-    private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "blockdb-transactions");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** Runs what reads from the disk or waits for other members. */

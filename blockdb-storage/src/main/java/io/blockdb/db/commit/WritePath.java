@@ -1,5 +1,6 @@
 package io.blockdb.db.commit;
 
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Commit;
@@ -65,7 +66,7 @@ public final class WritePath {
                 0,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
-                task -> daemon(task, "blockdb-commit"),
+                DaemonThreads.named("blockdb-commit"),
                 (task, closed) -> task.run());
         this.pipeline = replication == null
                 ? null
@@ -79,12 +80,6 @@ public final class WritePath {
                         && state.timings() == Options.defaults().timings()
                 ? new SinglePutFastPath(state, pipeline, environment.clock())
                 : null;
-    }
-
-    private static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** As {@code BlockDb.put(TableName, byte[], byte[])}, without waiting for locks. */

@@ -1,5 +1,6 @@
 package io.blockdb.db.copies;
 
+import io.blockdb.base.DaemonThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -20,11 +21,7 @@ final class ObjectPrefetcher<T> implements AutoCloseable {
     private static final int AHEAD = 16;
     private static final int SMALL = 1 << 20;
 
-    private final ExecutorService threads = Executors.newFixedThreadPool(AHEAD, task -> {
-        Thread thread = new Thread(task, "blockdb-backup-read");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService threads = Executors.newFixedThreadPool(AHEAD, DaemonThreads.named("blockdb-backup-read"));
     private final Queue<CompletableFuture<T>> coming = new ArrayDeque<>();
     private final Reader<T> reader;
     private final ToIntFunction<T> size;

@@ -1,6 +1,7 @@
 package io.blockdb.db.duty;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.io.Environment;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -56,11 +57,7 @@ final class SerialWorker {
     }
 
     static ScheduledExecutorService thread(String name) {
-        ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        });
+        ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, DaemonThreads.named(name));
         executor.setRemoveOnCancelPolicy(true);
         return executor;
     }

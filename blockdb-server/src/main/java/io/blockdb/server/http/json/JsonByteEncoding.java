@@ -1,7 +1,7 @@
 package io.blockdb.server.http.json;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.blockdb.input.Utf8;
+import io.blockdb.base.Utf8;
 import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.nio.ByteBuffer;

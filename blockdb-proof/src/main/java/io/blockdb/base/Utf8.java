@@ -1,8 +1,57 @@
-package io.blockdb.input;
+package io.blockdb.base;
 
-/** Checks whether bytes are UTF-8 (RFC 3629), without decoding them. */
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks, decodes and encodes UTF-8 (RFC 3629) strictly: nothing is replaced by U+FFFD or a question mark.
+ *
+ * @hidden
+ */
+@Internal
 public final class Utf8 {
+    private static final char REPLACEMENT = 0xfffd;
+
     private Utf8() {}
+
+    /** Decodes UTF-8. Returns null if the bytes are not valid UTF-8. */
+    public static @Nullable String decode(byte[] bytes) {
+        return decode(bytes, 0, bytes.length);
+    }
+
+    /** Decodes {@code bytes[offset, offset + length)}. Returns null if they are not valid UTF-8. */
+    public static @Nullable String decode(byte[] bytes, int offset, int length) {
+        String text = new String(bytes, offset, length, StandardCharsets.UTF_8);
+        // The JDK is faster, and has replaced whatever is invalid.
+        return text.indexOf(REPLACEMENT) < 0 || isValid(bytes, offset, offset + length) ? text : null;
+    }
+
+    /** Encodes a text as UTF-8. Returns null if it has a lone surrogate. */
+    public static byte @Nullable [] encode(String text) {
+        if (!hasSurrogates(text)) {
+            return text.getBytes(StandardCharsets.UTF_8);
+        }
+        try {
+            ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
+            byte[] bytes = new byte[encoded.remaining()];
+            encoded.get(bytes);
+            return bytes;
+        } catch (CharacterCodingException e) {
+            return null;
+        }
+    }
+
+    private static boolean hasSurrogates(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isSurrogate(text.charAt(i))) {
+                return true;
+            }
+        }
+        return false;
+    }
 
     /** Whether {@code bytes[from, to)} are valid UTF-8. */
     public static boolean isValid(byte[] bytes, int from, int to) {

@@ -7,7 +7,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -31,7 +30,7 @@ final class ClockSkewMonitor {
     /** An answer that took longer says too little about a clock. */
     private static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
-    private final RaftHost host;
+    private final ReplicaHost host;
     private final AgreedClock clock;
     private final long maxMillis;
     private final ReplicationGroup group;
@@ -55,10 +54,10 @@ final class ClockSkewMonitor {
         }
     }
 
-    ClockSkewMonitor(RaftHost host, ReplicationGroup group, PeerDirectory peerDirectory, Executor workers) {
+    ClockSkewMonitor(ReplicaHost host, ReplicationGroup group, PeerDirectory peerDirectory, Executor workers) {
         this.host = host;
-        this.clock = host.config.clock();
-        this.maxMillis = host.config.times().maxClockSkew().toMillis();
+        this.clock = host.config().clock();
+        this.maxMillis = host.config().times().maxClockSkew().toMillis();
         this.group = group;
         this.peerDirectory = peerDirectory;
         this.workers = workers;
@@ -101,8 +100,8 @@ final class ClockSkewMonitor {
                 voters.stream().filter(peer -> !group.isSelf(peer)).map(RaftPeer::getAddress);
         if (group.shard() == 0) {
             voteWith(others.toList());
-        } else if (Objects.requireNonNull(host.member(0)).group().id() == null) {
-            voteWith(Stream.concat(others, host.config.peers().stream())
+        } else if (!host.isInCluster()) {
+            voteWith(Stream.concat(others, host.config().peers().stream())
                     .distinct()
                     .toList());
         }
@@ -110,7 +109,7 @@ final class ClockSkewMonitor {
 
     /** Fails unless the servers that are about to form a cluster agree on the time. */
     void requireTimeOfFounders() throws IOException {
-        voteWith(host.config.peers());
+        voteWith(host.config().peers());
         String refusal = clock.refusal();
         if (!refusal.isEmpty()) {
             throw new IOException(refusal);
@@ -130,7 +129,7 @@ final class ClockSkewMonitor {
                 answers.stream().map(answer -> answer.at(System.nanoTime())).toList(), skew);
         long before = System.nanoTime();
         TimedAnswer own =
-                new TimedAnswer(host.config.nodeId(), clock.own().micros(), host.state(), before, System.nanoTime());
+                new TimedAnswer(host.config().nodeId(), clock.own().micros(), host.state(), before, System.nanoTime());
         // A server has one vote, also if two addresses lead to it.
         Map<String, ClockReading> readings = new LinkedHashMap<>();
         Stream.concat(Stream.of(own), answers.stream())
@@ -154,7 +153,7 @@ final class ClockSkewMonitor {
     }
 
     private void report() {
-        String nodeId = host.config.nodeId();
+        String nodeId = host.config().nodeId();
         String different = peerDirectory.members().stream()
                 .filter(member -> member.reachable() && Math.abs(member.clockOffsetMillis()) > maxMillis)
                 .map(member -> member.nodeId() + " is " + Math.abs(member.clockOffsetMillis()) + " ms "

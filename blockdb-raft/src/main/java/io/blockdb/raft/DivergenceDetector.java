@@ -4,6 +4,7 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Engine;
+import io.blockdb.raft.MemberService.LedgerHashes;
 import io.blockdb.raft.calls.BlockingCalls;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.QuorumReplies;
@@ -52,7 +53,7 @@ final class DivergenceDetector {
     /** The calls of members that are ahead of this one. */
     final ApplyWaiters waiters = new ApplyWaiters();
 
-    private final RaftHost host;
+    private final ReplicaHost host;
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final PeerDirectory peerDirectory;
@@ -77,14 +78,6 @@ final class DivergenceDetector {
     private volatile boolean seeksFork;
 
     /**
-     * A ledger up to a block.
-     *
-     * @param lastHash hash of that block
-     * @param root root of the tree of all blocks up to it
-     */
-    record State(Hash lastHash, Hash root) {}
-
-    /**
      * What another member's ledger is beside this one's.
      *
      * @param blocks how many blocks were compared
@@ -98,7 +91,7 @@ final class DivergenceDetector {
 
     /** @param outvoted called when this member's ledger cannot have a majority */
     DivergenceDetector(
-            RaftHost host,
+            ReplicaHost host,
             ReplicationGroup group,
             MemberChannels channels,
             PeerDirectory peerDirectory,
@@ -117,11 +110,11 @@ final class DivergenceDetector {
     }
 
     /** This member's ledger after its first blocks. Waits for them for a while, because another member may be ahead. */
-    State at(long blocks) throws IOException {
+    LedgerHashes at(long blocks) throws IOException {
         if (!waiters.await(() -> BlockTransfer.blocks(engine.get()) >= blocks, APPLY_MILLIS)) {
             throw new IOException("this member does not have " + blocks + " blocks yet");
         }
-        return new State(engine.get().pointAt(blocks).lastHash(), engine.get().rootAt(blocks));
+        return new LedgerHashes(engine.get().pointAt(blocks).lastHash(), engine.get().rootAt(blocks));
     }
 
     /** This member's report of all that it has applied. */
@@ -271,9 +264,8 @@ final class DivergenceDetector {
                 }
             } else if (!group.isHalted()) {
                 // After a majority was set back, this member may win an election and then commit nothing.
-                RaftMember member = host.member(group.shard());
                 boolean follows = group.leads() || checkedTerm == group.term();
-                if (!follows || (member != null && !member.problem().isEmpty())) {
+                if (!follows || host.hasProblem(group.shard())) {
                     compare();
                 }
                 requireLeaderHasAll();
@@ -370,7 +362,7 @@ final class DivergenceDetector {
 
     private Comparison compareLedgers(RaftPeer peer, AppliedPoint own) throws IOException {
         try {
-            State state = Task.await(MemberService.state(channels.to(peer), own.blocks(), ANSWER_MILLIS));
+            LedgerHashes state = Task.await(MemberService.state(channels.to(peer), own.blocks(), ANSWER_MILLIS));
             return compareWithPeer(peer, own.blocks(), state.lastHash());
         } catch (IOException notThere) {
             MemberInfo info = peerDirectory.fetchInfo(peer);

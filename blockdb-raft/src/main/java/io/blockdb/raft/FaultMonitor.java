@@ -30,7 +30,7 @@ final class FaultMonitor {
     /** The entries that wait to be applied may take this share of the heap, in all shards together. */
     private static final int BACKLOG_SHARE = 8;
 
-    private final RaftHost host;
+    private final ReplicaHost host;
     private final String nodeId;
     private final ReplicationGroup group;
     private final MemberChannels channels;
@@ -50,7 +50,7 @@ final class FaultMonitor {
     private volatile long blocksAtDelay;
 
     FaultMonitor(
-            RaftHost host,
+            ReplicaHost host,
             MemberConfig config,
             ReplicationGroup group,
             MemberChannels channels,
@@ -75,7 +75,7 @@ final class FaultMonitor {
                 proposer,
                 () -> config.options().environment().fileSystem().usableSpace(config.directory()),
                 () -> engine.get().writableBytes(),
-                Runtime.getRuntime().maxMemory() / BACKLOG_SHARE / host.settings.shards());
+                Runtime.getRuntime().maxMemory() / BACKLOG_SHARE / host.settings().shards());
         this.progress = new ReplicationProgress(group, channels, engine, applied);
         this.watchdog = new StallWatchdog(
                 config.nodeId() + " in " + GroupIds.name(group.shard()),
@@ -109,11 +109,11 @@ final class FaultMonitor {
     }
 
     /** Each task has a worker of its own, because the check must go on while the others wait for the disk. */
-    void watchDisk(MemberThreads threads) {
+    void watchDisk(MemberThreads threads, SyncProbe probe) {
         threads.everyInWorker(DiskMonitor.CHECK_MILLIS, this::checkDisk);
         threads.everyInWorker(DiskMonitor.CHECK_MILLIS, () -> disk.measureRoom(engine.get()));
         if (group.shard() == 0) {
-            threads.everyInWorker(SyncProbe.INTERVAL_MILLIS, host.probe::sync);
+            threads.everyInWorker(SyncProbe.INTERVAL_MILLIS, probe::sync);
         }
     }
 

@@ -84,8 +84,8 @@ final class GenerationMonitor {
 
     /** Reads what this server remembers. Called when its replicas are open, and before Raft starts. */
     void load() throws IOException {
-        stored = GenerationFile.read(host.directory);
-        former.addAll(FormerCluster.addresses(host.directory));
+        stored = GenerationFile.read(host.files.directory);
+        former.addAll(FormerCluster.addresses(host.files.directory));
     }
 
     private RaftMember first() {
@@ -166,7 +166,7 @@ final class GenerationMonitor {
                 List<String> all = Stream.concat(former.stream(), addresses.stream())
                         .distinct()
                         .toList();
-                new MemberList(ledgerId(), all).write(new DiskFileSystem(), host.directory);
+                new MemberList(ledgerId(), all).write(new DiskFileSystem(), host.files.directory);
                 former.addAll(addresses);
             }
         }
@@ -294,7 +294,7 @@ final class GenerationMonitor {
                     current == null ? List.of() : current.report(date()).rivals();
             if (current != null && !rivals.equals(stored.rivals())) {
                 GenerationFile now = new GenerationFile(current.generation(), rivals);
-                now.write(host.directory);
+                now.write(host.files.directory);
                 stored = now;
             }
         }
@@ -307,14 +307,14 @@ final class GenerationMonitor {
                 LOG.info("this cluster goes on, and the other one with its ledger stops");
                 for (RaftMember member : host.members()) {
                     if (member.joiner().isReady()) {
-                        host.forks.clear(member.group().shard());
+                        host.files.forks.clear(member.group().shard());
                     }
                 }
             } else {
                 String reason = rival.reason(generation());
                 LOG.error("{}", reason);
                 if (rival.verdict().isDefeat()) {
-                    host.incarnation().supersede();
+                    host.files.incarnation().supersede();
                     host.members().forEach(member -> member.halt(new IOException(reason)));
                 }
             }

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -59,7 +60,7 @@ final class GroupJoiner {
     private static final int REQUESTS_MAX = 50;
 
     private final MemberConfig config;
-    private final RaftHost host;
+    private final Host host;
     private final Replica replica;
     private final ReplicationGroup group;
     private final MemberChannels channels;
@@ -89,6 +90,20 @@ final class GroupJoiner {
 
     private volatile long leaderSeen = System.nanoTime();
 
+    /** What this class needs of the server. */
+    interface Host extends ReplicaHost {
+        RaftDirectory files();
+
+        /** Fails if a newer generation may have replaced this server's cluster. */
+        void requireNotReplaced() throws IOException;
+
+        /** Keeps asking the members of a former generation, also after a restart. */
+        void watch(Collection<String> addresses) throws IOException;
+
+        /** Writes the addresses of the members into the data directory. */
+        void recordMembers();
+    }
+
     /** What this class needs of the member. */
     interface Replica {
         Engine ledger();
@@ -113,7 +128,7 @@ final class GroupJoiner {
     }
 
     GroupJoiner(
-            RaftHost host,
+            Host host,
             Replica replica,
             ReplicationGroup group,
             MemberChannels channels,
@@ -121,7 +136,7 @@ final class GroupJoiner {
             Membership membership,
             Executor workers)
             throws IOException {
-        this.config = host.config;
+        this.config = host.config();
         this.host = host;
         this.replica = replica;
         this.group = group;
@@ -130,13 +145,13 @@ final class GroupJoiner {
         this.membership = membership;
         this.workers = workers;
         this.shard = group.shard();
-        this.self = host.self();
-        this.directory = host.directoryOf(shard);
+        this.self = host.files().self();
+        this.directory = host.files().directoryOf(shard);
         this.removed = directory.resolve(REMOVED);
         this.forming = directory.resolve(FORMING);
         this.entering = directory.resolve(ENTERING);
         for (Path log :
-                host.hasLog(shard) ? List.<Path>of() : host.copiesOf(shard).former()) {
+                host.files().hasLog(shard) ? List.<Path>of() : host.files().copiesOf(shard).former()) {
             formerLog = new FormerLog(log, directory, replica.ledger());
         }
     }
@@ -220,9 +235,9 @@ final class GroupJoiner {
     /** Whether a majority of the servers has joined the cluster that this one has formed. */
     private boolean hasMajority() throws IOException {
         int members = group.peers().size();
-        int servers = host.config.peers().size() + 1;
+        int servers = host.config().peers().size() + 1;
         if (shard > 0) {
-            servers = Math.min(servers, host.settings.replicas());
+            servers = Math.min(servers, host.settings().replicas());
         }
         if (Files.exists(forming) && 2 * members <= servers) {
             waitingFor =
@@ -240,14 +255,14 @@ final class GroupJoiner {
         }
         waitingFor = group.leader() == null ? "waiting for a leader" : BEHIND;
         replica.catchUp();
-        host.generations.requireNotReplaced();
-        host.forks.clear(shard);
+        host.requireNotReplaced();
+        host.files().forks.clear(shard);
         Files.deleteIfExists(removed);
         formerLog = null;
-        host.copiesOf(shard).deleteLogs();
+        host.files().copiesOf(shard).deleteLogs();
         if (shard == 0) {
-            host.incarnation().endRecovery();
-            host.generations.recordMembers();
+            host.files().incarnation().endRecovery();
+            host.recordMembers();
         }
         invitation = null;
         leaderSeen = System.nanoTime();
@@ -280,7 +295,7 @@ final class GroupJoiner {
             return new BootstrapPlanner.Step.Wait(
                     "this server was removed from the cluster; 'cluster add' takes it back");
         }
-        PeerIdLifecycle peerIdLifecycle = host.incarnation();
+        PeerIdLifecycle peerIdLifecycle = host.files().incarnation();
         if (config.peers().isEmpty() && !peerIdLifecycle.mayFormAlone() && !Files.exists(forming)) {
             return new BootstrapPlanner.Step.Wait(
                     "this data directory belongs to a member of a cluster, and the server does not"
@@ -299,7 +314,7 @@ final class GroupJoiner {
             requireFormerClusterStopped(founders);
         }
         if (forms || formerLog != null) {
-            host.generations.watch(FormerCluster.addresses(config.directory()).stream()
+            host.watch(FormerCluster.addresses(config.directory()).stream()
                     .filter(address -> !founders.contains(address))
                     .toList());
         }
@@ -348,7 +363,7 @@ final class GroupJoiner {
     private void recordFork(MemberInfo member) throws IOException {
         boolean forked = group.id() == null
                 && member.ledgerId().equals(String.valueOf(replica.ledger().ledgerId()));
-        MemberInfo leader = !forked || host.forks.has(shard) || member.leader().isEmpty()
+        MemberInfo leader = !forked || host.files().forks.has(shard) || member.leader().isEmpty()
                 ? null
                 : peerDirectory.infoAt(member.leader());
         if (leader != null) {
@@ -367,7 +382,7 @@ final class GroupJoiner {
     /** Forms the group alone. The others join it. */
     void form() throws IOException {
         LOG.info("{} forms {}", config.nodeId(), GroupIds.name(shard));
-        host.incarnation().record();
+        host.files().incarnation().record();
         DurableFile.replace(forming, new byte[0]);
         group.form(self, nextGeneration());
     }
@@ -391,8 +406,8 @@ final class GroupJoiner {
         if (leader.isEmpty()) {
             throw new IOException("waiting for the cluster of " + member.nodeId() + " to have a leader");
         }
-        host.incarnation().record();
-        long speed = host.settings.moveBytesPerSecond();
+        host.files().incarnation().record();
+        long speed = host.settings().moveBytesPerSecond();
         // A follower spares the leader most of the work. But only the leader surely has every block and every erasure.
         if (!member.leads() && BlockTransfer.blocks(ledger) < member.blocks()) {
             BlockTransfer.fetch(channels, member.raftAddress(), others(), ledger, speed);
@@ -412,7 +427,7 @@ final class GroupJoiner {
             throw new IOException(stopReason);
         }
         point.write(directory, id);
-        host.deleteLog(shard);
+        host.files().deleteLog(shard);
         Files.deleteIfExists(forming);
         Files.deleteIfExists(directory.resolve(SnapshotInstaller.MARK));
         DurableFile.replace(entering, new byte[0]);
@@ -525,7 +540,7 @@ final class GroupJoiner {
         waitingFor = "this server was removed from the cluster";
         ready = false;
         group.leave();
-        host.deleteLog(shard);
+        host.files().deleteLog(shard);
         replica.left();
         if (served) {
             workers.execute(this::run);

@@ -87,7 +87,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
 
     /** A ledger that only has keys and principals can still become shard 0. */
     private boolean wasUsed(BlockDb database) throws IOException {
-        Path groups = host.directory.resolve("groups");
+        Path groups = host.files.directory.resolve("groups");
         try (Stream<Path> logs = Files.exists(groups) ? Files.list(groups) : Stream.empty();
                 Cursor keys = database.cursor(TableName.DEFAULT, KeyRange.all())) {
             return logs.findAny().isPresent()
@@ -181,7 +181,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private String problem(int shard, RaftMember member) {
         Throwable failure = member.failure() != null ? member.failure() : member.delay();
         if (failure != null) {
-            return host.forks.explain(String.valueOf(failure.getMessage()));
+            return host.files.forks.explain(String.valueOf(failure.getMessage()));
         }
         return stopping || leaving.contains(shard) ? "the replica is being closed" : member.waitingFor();
     }
@@ -244,7 +244,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
             // A member without its votes must be removed before it joins under the same id.
             MemberInfo leader =
                     MemberService.confirm(new MemberChannels(host.channels, shard).to(leaderAddress), ANSWER_MILLIS);
-            if (leader.lists(host.self().getId().toString())) {
+            if (leader.lists(host.files.self().getId().toString())) {
                 throw stillMember(shard);
             }
             open(shard);
@@ -272,7 +272,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     public synchronized void delete(int shard, String leaderAddress) throws IOException {
         RaftMember member = host.member(shard);
         if (member != null && serving(shard) == null) {
-            if (!member.membership().isExcluded(leaderAddress, host.self())) {
+            if (!member.membership().isExcluded(leaderAddress, host.files.self())) {
                 throw stillMember(shard);
             }
             discard(shard);
@@ -284,12 +284,12 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         if (shard == 0 || host.member(shard) == null) {
             return;
         }
-        if (host.forks.has(shard)) {
+        if (host.files.forks.has(shard)) {
             throw new IOException(
                     "shard " + shard + " has another history on " + host.config.nodeId() + ". " + ForkRecords.ADVICE);
         }
         host.remove(shard);
-        FileUtils.deleteFully(host.directoryOf(shard));
+        FileUtils.deleteFully(host.files.directoryOf(shard));
         Path anchor = options(shard).anchorPath();
         if (anchor != null) {
             Files.deleteIfExists(anchor);

@@ -5,23 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
-import io.blockdb.base.LedgerPoint;
-import io.blockdb.db.Engine;
-import io.blockdb.db.ShardLedger;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.calls.WireCodec;
 import io.blockdb.raft.generations.FormerLog;
 import io.blockdb.raft.health.MemberCondition;
-import io.blockdb.raft.log.AppliedPoint;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,43 +100,6 @@ record MemberInfo(
      */
     record ServerState(@Nullable Long agreedTime, long newestBlock, MemberCondition condition) {
         static final ServerState UNKNOWN = new ServerState(null, 0, MemberCondition.NONE);
-    }
-
-    /** What this member says now. */
-    static MemberInfo of(
-            RaftHost host,
-            ReplicationGroup group,
-            Engine engine,
-            LogPurger purge,
-            Details details,
-            List<String> upgraded) {
-        MemberConfig config = host.config;
-        LedgerPoint head = engine.head();
-        RaftServer.Division division = group.division();
-        AppliedPoint erased = purge.erased();
-        RaftGroupId id = group.id();
-        RaftPeer leader = group.leader();
-        return new MemberInfo(
-                config.nodeId(),
-                config.raftAddress(),
-                config.httpAddress(),
-                id == null ? null : id.getUuid(),
-                // Ratis has no role for a moment while it starts.
-                division == null ? "" : Objects.toString(division.getInfo().getCurrentRole(), ""),
-                leader == null ? "" : leader.getAddress(),
-                group.term(),
-                group.peers().stream().map(peer -> peer.getId().toString()).collect(Collectors.joining(" ")),
-                Objects.toString(engine.ledgerId(), ""),
-                head == null ? 0 : head.blocks(),
-                head == null ? "" : head.lastHash().toString(),
-                config.clock().own().micros(),
-                engine.pendingErasures() > 0 || purge.holdsErased(),
-                erased == null ? 0 : erased.blocks(),
-                details,
-                upgraded,
-                ShardLedger.HIGHEST_LEVEL,
-                host.state(),
-                config.policy());
     }
 
     /** Whether it is a member, and not another server at its address. An older release tells only its name. */

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
+import io.blockdb.db.ShardLedger;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.MemberService.BlockSink;
+import io.blockdb.raft.MemberService.LedgerHashes;
 import io.blockdb.raft.MemberService.SubmitOutcome;
 import io.blockdb.raft.calls.RootReport;
 import io.blockdb.raft.calls.Voter;
@@ -15,9 +17,14 @@ import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.ratis.AwaitedCommits;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,7 +90,33 @@ final class MemberRequestHandler implements MemberService.Handler {
         List<String> upgraded = Stream.concat(
                         Stream.of(member.joiner().peerId()), member.gate().upgraded())
                 .toList();
-        return MemberInfo.of(member.host(), member.group(), engine(), purge, details, upgraded);
+        ReplicationGroup group = member.group();
+        MemberConfig config = member.host().config;
+        RaftServer.Division division = group.division();
+        AppliedPoint erased = purge.erased();
+        RaftGroupId id = group.id();
+        RaftPeer leader = group.leader();
+        return new MemberInfo(
+                config.nodeId(),
+                config.raftAddress(),
+                config.httpAddress(),
+                id == null ? null : id.getUuid(),
+                // Ratis has no role for a moment while it starts.
+                division == null ? "" : Objects.toString(division.getInfo().getCurrentRole(), ""),
+                leader == null ? "" : leader.getAddress(),
+                group.term(),
+                group.peers().stream().map(peer -> peer.getId().toString()).collect(Collectors.joining(" ")),
+                Objects.toString(engine().ledgerId(), ""),
+                head == null ? 0 : head.blocks(),
+                head == null ? "" : head.lastHash().toString(),
+                config.clock().own().micros(),
+                engine().pendingErasures() > 0 || purge.holdsErased(),
+                erased == null ? 0 : erased.blocks(),
+                details,
+                upgraded,
+                ShardLedger.HIGHEST_LEVEL,
+                member.host().state(),
+                config.policy());
     }
 
     @Override
@@ -131,7 +164,7 @@ final class MemberRequestHandler implements MemberService.Handler {
     }
 
     @Override
-    public DivergenceDetector.State state(long blocks) throws IOException {
+    public LedgerHashes state(long blocks) throws IOException {
         return divergenceDetector.at(blocks);
     }
 

@@ -120,7 +120,7 @@ final class MemberService {
         void onRemoved() throws IOException;
 
         /** This member's ledger after its first blocks. */
-        DivergenceDetector.State state(long blocks) throws IOException;
+        LedgerHashes state(long blocks) throws IOException;
 
         /** Has this member compare its ledger with those of all others; returns at once. */
         void compare();
@@ -143,6 +143,14 @@ final class MemberService {
         /** Sends blocks from a height on, and at last the point that they reach. */
         void sendBlocks(long fromHeight, BlockSink sink) throws IOException;
     }
+
+    /**
+     * A ledger up to a block.
+     *
+     * @param lastHash hash of that block
+     * @param root root of the tree of all blocks up to it
+     */
+    record LedgerHashes(Hash lastHash, Hash root) {}
 
     /** What is known of a proposal that was submitted. */
     enum SubmitOutcome {
@@ -198,7 +206,7 @@ final class MemberService {
                     return NOTHING;
                 }))
                 .addMethod(STATE, unary(workers, request -> {
-                    DivergenceDetector.State state = handler.state(number(request));
+                    LedgerHashes state = handler.state(number(request));
                     return new ByteWriter(2 * Hash.LENGTH)
                             .bytes(state.lastHash().toBytes())
                             .bytes(state.root().toBytes())
@@ -345,9 +353,9 @@ final class MemberService {
         call(server, DISMISS, NOTHING, timeoutMillis);
     }
 
-    static CompletableFuture<DivergenceDetector.State> state(Channel member, long blocks, long timeoutMillis) {
+    static CompletableFuture<LedgerHashes> state(Channel member, long blocks, long timeoutMillis) {
         return start(member, STATE, number(blocks), timeoutMillis)
-                .thenApply(answer -> new DivergenceDetector.State(
+                .thenApply(answer -> new LedgerHashes(
                         Hash.of(answer, 0, Hash.LENGTH), Hash.of(answer, Hash.LENGTH, Hash.LENGTH)));
     }
 

@@ -15,7 +15,6 @@ import io.blockdb.raft.health.AgreedClock;
 import io.blockdb.raft.health.MemberCondition;
 import io.blockdb.raft.health.SyncProbe;
 import io.blockdb.raft.log.GroupIds;
-import io.blockdb.raft.log.LogCopies;
 import io.blockdb.raft.log.LogFiles;
 import io.blockdb.raft.ratis.AwaitedCommits;
 import io.blockdb.raft.ratis.PatchedRpc;
@@ -23,7 +22,6 @@ import io.blockdb.raft.ratis.RaftCallFilter;
 import io.blockdb.raft.ratis.RatisVersion;
 import io.blockdb.raft.ratis.VoteFile;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -38,12 +36,10 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.util.ExitUtils;
-import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread until {@link #start} has returned, then any.
  */
-final class RaftHost implements RaftCallFilter.Host {
+final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
 
     final MemberConfig config;
     final ShardSettings settings;
@@ -60,19 +56,14 @@ final class RaftHost implements RaftCallFilter.Host {
     final PeerVersions releases;
     final SyncProbe probe;
     final GenerationMonitor generations = new GenerationMonitor(this);
-    final ForkRecords forks;
+    final RaftDirectory files;
     final MemberThreads.SharedPools threads;
 
-    /** {@code raft/} in the data directory. */
-    final Path directory;
-
-    private final Path groups;
     private final @Nullable GrpcTlsConfig tls;
     private final EventLoops loops;
     private final Map<Integer, RaftMember> members = new ConcurrentHashMap<>();
     private final Map<Integer, ServerServiceDefinition> services = new ConcurrentHashMap<>();
     private final Map<Integer, AwaitedCommits> awaitedCommits = new ConcurrentHashMap<>();
-    private volatile @Nullable PeerIdLifecycle peerIdLifecycle;
 
     private volatile @Nullable RaftServer server;
     private volatile boolean closing;
@@ -84,44 +75,61 @@ final class RaftHost implements RaftCallFilter.Host {
         ExitUtils.disableSystemExit();
         this.config = config;
         this.settings = settings;
-        this.forks = new ForkRecords(config.directory(), settings.shards());
+        ForkRecords forks = new ForkRecords(config.directory(), settings.shards());
         this.threads = new MemberThreads.SharedPools(settings.shards());
         MemberCredentials credentials = config.credentials();
         this.tls = credentials == null ? null : MemberTls.of(credentials);
         this.channels = new MemberChannels(tls, this::identity);
         this.loops = new EventLoops("blockdb-net-in");
-        this.directory = config.directory().resolve("raft");
-        this.groups = directory.resolve("groups");
-        this.releases = new PeerVersions(directory);
-        this.probe = new SyncProbe(config.options().environment().fileSystem(), directory);
+        this.files = new RaftDirectory(config, forks, channels);
+        this.releases = new PeerVersions(files.directory);
+        this.probe = new SyncProbe(config.options().environment().fileSystem(), files.directory);
     }
 
-    /** Where a replica keeps its own files of Raft. */
-    Path directoryOf(int shard) {
-        return shard == 0 ? directory : directory.resolve("shard-" + shard);
-    }
-
-    AwaitedCommits awaitedCommits(int shard) {
+    @Override
+    public AwaitedCommits awaitedCommits(int shard) {
         return awaitedCommits.computeIfAbsent(shard, unused -> new AwaitedCommits());
     }
 
-    LogCopies copiesOf(int shard) {
-        return new LogCopies(directory, directoryOf(shard), shard);
+    @Override
+    public MemberConfig config() {
+        return config;
     }
 
-    /** The database of shard 0 must be open at the first call, because its lock protects the files. */
-    PeerIdLifecycle incarnation() throws IOException {
-        PeerIdLifecycle known = peerIdLifecycle;
-        if (known == null) {
-            known = new PeerIdLifecycle(config, channels, directory, groups);
-            peerIdLifecycle = known;
-        }
-        return known;
+    @Override
+    public ShardSettings settings() {
+        return settings;
     }
 
-    /** This server in Raft. */
-    RaftPeer self() throws IOException {
-        return incarnation().peer();
+    @Override
+    public RaftDirectory files() {
+        return files;
+    }
+
+    @Override
+    public boolean isInCluster() {
+        return Objects.requireNonNull(members.get(0)).group().id() != null;
+    }
+
+    @Override
+    public boolean hasProblem(int shard) {
+        RaftMember member = members.get(shard);
+        return member != null && !member.problem().isEmpty();
+    }
+
+    @Override
+    public void requireNotReplaced() throws IOException {
+        generations.requireNotReplaced();
+    }
+
+    @Override
+    public void watch(Collection<String> addresses) throws IOException {
+        generations.watch(addresses);
+    }
+
+    @Override
+    public void recordMembers() {
+        generations.recordMembers();
     }
 
     @Override
@@ -158,8 +166,8 @@ final class RaftHost implements RaftCallFilter.Host {
         faultOfProgram = fault;
     }
 
-    /** What all replicas of this server tell the others about it. */
-    MemberInfo.ServerState state() {
+    @Override
+    public MemberInfo.ServerState state() {
         AgreedClock clock = config.clock();
         long newestBlock = members.values().stream()
                 .map(member -> member.openDatabase().engine().head())
@@ -202,10 +210,10 @@ final class RaftHost implements RaftCallFilter.Host {
         generations.recordPeer(server);
     }
 
-    /** Finds and records where the replica of a shard leaves the history of another server's. */
-    void recordFork(int shard, MemberInfo other) throws IOException {
+    @Override
+    public void recordFork(int shard, MemberInfo other) throws IOException {
         Engine own = Objects.requireNonNull(members.get(shard)).openDatabase().engine();
-        forks.record(shard, BlockTransfer.findFork(other, new MemberChannels(channels, shard), own));
+        files.forks.record(shard, BlockTransfer.findFork(other, new MemberChannels(channels, shard), own));
     }
 
     /** All replicas. */
@@ -248,28 +256,17 @@ final class RaftHost implements RaftCallFilter.Host {
         member.stopServing();
         member.stopThreads();
         member.group().leave();
-        deleteLog(shard);
-        copiesOf(shard).deleteAll();
+        files.deleteLog(shard);
+        files.copiesOf(shard).deleteAll();
         services.remove(shard);
         members.remove(shard);
         member.openDatabase().close();
     }
 
-    boolean hasLog(int shard) throws IOException {
-        return !LogFiles.ofShard(groups, shard).isEmpty();
-    }
-
-    /** Deletes the log of a group to which this server does not belong. */
-    void deleteLog(int shard) throws IOException {
-        for (Path log : LogFiles.ofShard(groups, shard)) {
-            FileUtils.deleteFully(log);
-        }
-    }
-
     /** Opens the port, and starts all replicas. */
     void start(List<ServerServiceDefinition> moreServices) throws IOException {
         generations.load();
-        VoteFile.restoreAll(groups);
+        VoteFile.restoreAll(files.groups);
         Parameters parameters = PatchedRpc.parameters(channels, this::awaitedCommits, threads.workers);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
@@ -283,8 +280,8 @@ final class RaftHost implements RaftCallFilter.Host {
             GrpcConfigKeys.TLS.setConf(parameters, tls);
         }
         RaftServer built = RaftServer.newBuilder()
-                .setServerId(self().getId())
-                .setProperties(RaftSettings.of(config, groups))
+                .setServerId(files.self().getId())
+                .setProperties(RaftSettings.of(config, files.groups))
                 .setParameters(parameters)
                 .setOption(StartupOption.RECOVER)
                 .setStateMachineRegistry(id -> Objects.requireNonNull(
@@ -298,7 +295,7 @@ final class RaftHost implements RaftCallFilter.Host {
         try {
             built.start();
         } catch (IOException | RuntimeException e) {
-            throw LogFiles.unusable(directory, e);
+            throw LogFiles.unusable(files.directory, e);
         }
         first.forEach(RaftMember::begin);
     }

@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -52,7 +51,6 @@ public final class RaftMember implements AutoCloseable {
     private final Options options;
     private final Path directory;
     private final RaftHost host;
-    private final LedgerInitializer initializer;
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final QuorumSigner signer;
@@ -84,9 +82,8 @@ public final class RaftMember implements AutoCloseable {
         Executor workers = threads.workers;
         this.host = host;
         this.config = config;
-        this.initializer = initializer;
         this.options = config.options().withNodeName(config.nodeId()).withCheckpointAtClose(false);
-        this.directory = host.directoryOf(shard);
+        this.directory = host.files.directoryOf(shard);
         this.group = new ReplicationGroup(shard);
         this.awaitedCommits = host.awaitedCommits(shard);
         this.channels = new MemberChannels(host.channels, shard);
@@ -121,15 +118,16 @@ public final class RaftMember implements AutoCloseable {
         this.faultMonitor = new FaultMonitor(
                 host, config, group, channels, proposer, disk, snapshotInstaller, workers, this::engine, this::applied);
         this.clocks = new ClockSkewMonitor(host, group, peerDirectory, workers);
-        this.purge = new LogPurger(group, proposer, () -> stateMachine, host.copiesOf(shard), workers);
+        this.purge = new LogPurger(group, proposer, () -> stateMachine, host.files.copiesOf(shard), workers);
         this.erasureTracker = new ErasureTracker(group, channels, workers, this::engine, () -> stateMachine, purge);
         this.answers = new MemberRequestHandler(
                 this, awaitedCommits, membership, divergenceDetector, keys, erasureTracker, purge);
         this.database = open();
         try {
             Files.createDirectories(directory);
+            JoiningReplica joining = new JoiningReplica(this, initializer, clocks, keys, divergenceDetector);
             this.joiner =
-                    new GroupJoiner(host, new JoiningReplica(), group, channels, peerDirectory, membership, workers);
+                    new GroupJoiner(host, joining, group, channels, peerDirectory, membership, workers);
         } catch (IOException | RuntimeException e) {
             BlockDb opened = database;
             try (opened) {
@@ -251,7 +249,7 @@ public final class RaftMember implements AutoCloseable {
         threads.workers.execute(joiner::run);
         threads.everyInWorker(UPKEEP_MILLIS, this::tick);
         threads.everyInWorker(UPKEEP_MILLIS, () -> clocks.tick(joiner.isReady()));
-        faultMonitor.watchDisk(threads);
+        faultMonitor.watchDisk(threads, host.probe);
         threads.everyInWorker(UPKEEP_MILLIS, this::maintainKeys);
         threads.everyInWorker(UPKEEP_MILLIS, this::stepDownIfUnhealthy);
         threads.everyInWorker(UPKEEP_MILLIS, forwarder::tick);
@@ -274,59 +272,10 @@ public final class RaftMember implements AutoCloseable {
     void whileClosed(LedgerInitializer work) throws IOException {
         database.close();
         try {
-            host.incarnation().erase();
+            host.files.incarnation().erase();
             work.initializeLedger(this);
         } finally {
             database = open();
-        }
-    }
-
-    private final class JoiningReplica implements GroupJoiner.Replica {
-        @Override
-        public Engine ledger() {
-            return engine();
-        }
-
-        @Override
-        public void initializeLedger() throws IOException {
-            clocks.requireTimeOfFounders();
-            initializer.initializeLedger(RaftMember.this);
-        }
-
-        @Override
-        public void assist() throws IOException {
-            initializer.assist();
-        }
-
-        @Override
-        public void copied(MemberInfo member) throws IOException {
-            host.settings.check(database.shard().layout());
-            keys.dropKeysOfOthers(member.names(), config.nodeId());
-        }
-
-        @Override
-        public void catchUp() throws IOException, InterruptedException {
-            // The members of a former generation may have a majority, so each first looks for a newer one.
-            List<MemberStatus> unused = peerDirectory.members();
-            clocks.vote();
-            try {
-                reads.awaitCurrent().get();
-            } catch (ExecutionException e) {
-                throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
-            }
-            divergenceDetector.requireLeaderHasAll();
-            divergenceDetector.requireMajority();
-        }
-
-        @Override
-        public void entered() {
-            clocks.vote();
-            maintainKeys();
-        }
-
-        @Override
-        public void left() {
-            keys.forget();
         }
     }
 
@@ -346,7 +295,7 @@ public final class RaftMember implements AutoCloseable {
         }
     }
 
-    private void maintainKeys() {
+    void maintainKeys() {
         if (joiner.isReady() && config.clock().isSet()) {
             keys.tick();
         }
@@ -439,14 +388,14 @@ public final class RaftMember implements AutoCloseable {
                     ? divergenceDetector.pauseReason()
                     : config.clock().refusal();
         }
-        return host.forks.explain(reason);
+        return host.files.forks.explain(reason);
     }
 
     /** Why this member does not serve, cannot apply writes or is not up to date; empty if it is well. */
     public String problem() {
         Throwable cause = failure() != null ? failure() : delay();
         if (cause != null) {
-            return host.forks.explain(String.valueOf(cause.getMessage()));
+            return host.files.forks.explain(String.valueOf(cause.getMessage()));
         }
         String reason = waitingFor();
         reason = reason.isEmpty() ? writeRefusal() : reason;

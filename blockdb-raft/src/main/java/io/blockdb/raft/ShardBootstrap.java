@@ -144,7 +144,7 @@ final class ShardBootstrap {
             broken.addAll(holder.brokenTransactions(shard, entries));
         }
         if (!broken.isEmpty()) {
-            Path file = host.directory.resolve("LOST_TRANSACTIONS");
+            Path file = host.files.directory.resolve("LOST_TRANSACTIONS");
             DurableFile.replace(file, (String.join("\n", broken) + "\n").getBytes(UTF_8));
             broken.forEach(id -> LOG.warn("transaction {} was committed, but a shard has lost its part", id));
             LOG.warn("{} transactions are incomplete, and need to be corrected; {} lists them", broken.size(), file);

@@ -223,7 +223,7 @@ public final class ShardedMember implements AutoCloseable {
     public String notReadyReason() throws IOException {
         ClusterTopology topology = lastTopology();
         RaftMember first = host.member(0);
-        Voter self = Voter.of(host.self());
+        Voter self = Voter.of(host.files.self());
         if (first == null
                 || !first.waitingFor().isEmpty()
                 || !topology.members().contains(self)) {

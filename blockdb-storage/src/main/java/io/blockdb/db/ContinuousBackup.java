@@ -4,6 +4,7 @@ import io.blockdb.base.Internal;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.copies.BackupHost;
 import io.blockdb.db.copies.BucketAudit;
+import io.blockdb.db.copies.BucketMaintainer;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketObjects;
 import io.blockdb.db.copies.BucketPolicy;
@@ -62,7 +63,7 @@ public final class ContinuousBackup {
         this.objects = BucketObjects.forWriting(bucket, keys);
         SourceLedgers ledgers = new SourceLedgers(shards, cuts, bucket.url());
         this.writer = new BucketWriter(objects, ledgers, policy, host);
-        this.maintenance = new BucketMaintenance(objects, ledgers, writer, policy, host);
+        this.maintenance = new BucketMaintainer(objects, ledgers, writer, policy, host);
     }
 
     /** Packs, repairs and erases beside {@link #copy}. It does nothing before the first copy, or after {@link #forget}. */

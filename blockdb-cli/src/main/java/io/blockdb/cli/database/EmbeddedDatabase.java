@@ -3,7 +3,6 @@ package io.blockdb.cli.database;
 import io.blockdb.anchors.AnchorFiles;
 import io.blockdb.anchors.EndorsedNotes;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.frame.RootCommand;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.BlockDb;
@@ -88,7 +87,7 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     /**
      * Returns the engine, for work that is only possible with the directory.
      *
-     * @throws IllegalStateException if the database is on a server; call {@link RootCommand#requireDirectory} first
+     * @throws IllegalStateException if the database is on a server; call {@code RootCommand.requireDirectory} first
      */
     public static BlockDb engine(Database database) {
         if (database instanceof EmbeddedDatabase embedded) {

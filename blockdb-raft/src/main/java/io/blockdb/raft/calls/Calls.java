@@ -4,6 +4,8 @@ import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.db.OutcomeUnknownException;
 import java.io.IOException;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -43,6 +45,12 @@ public final class Calls {
     private final Executor workers;
     private final Map<String, Endpoint> served = new ConcurrentHashMap<>();
 
+    /** The former name of an interface. Members of older releases call it by that name. */
+    @Retention(RetentionPolicy.RUNTIME)
+    public @interface ReleasedAs {
+        String value();
+    }
+
     private record Endpoint(Object target, Method method) {}
 
     public Calls(MemberChannels channels, Executor workers) {
@@ -59,7 +67,9 @@ public final class Calls {
     }
 
     private static String name(Method method, int shard) {
-        return method.getDeclaringClass().getSimpleName() + "." + method.getName() + " of shard " + shard;
+        Class<?> type = method.getDeclaringClass();
+        ReleasedAs released = type.getAnnotation(ReleasedAs.class);
+        return (released == null ? type.getSimpleName() : released.value()) + "." + method.getName() + " of shard " + shard;
     }
 
     /**

@@ -9,6 +9,7 @@ import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.proof.evidence.WriteProof;
+import io.blockdb.raft.calls.Calls;
 import io.blockdb.service.LedgerEvidence;
 import io.blockdb.service.ReceiptRights;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** What a member offers for each ledger that it holds. The member that asks checks the rights. */
+@Calls.ReleasedAs("Prover")
 public interface Prover {
     /** A checkpoint that covers every write that the ledger has acknowledged. */
     Signed checkpoint(boolean cosigned) throws IOException;

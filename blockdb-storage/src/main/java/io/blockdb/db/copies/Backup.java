@@ -27,8 +27,10 @@ import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
 import io.blockdb.sstable.SstableFormat;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -254,7 +256,7 @@ public final class Backup {
 
     /** No new checkpoint replaces that of the earlier backup, so a restore depends on it. */
     private void requireOldCheckpoint(DataDirectory target) throws IOException {
-        Checkpoint old = BackupRestore.checkpoint(fileSystem, target.root());
+        Checkpoint old = readCheckpoint(fileSystem, target.root());
         LedgerIntegrityCheck proof = new LedgerIntegrityCheck(old.treeSize());
         proof.run(open.ledger(), bytes -> {});
         if (!Objects.equals(old.root(), proof.root()) || CheckpointSignatures.problem(old, proof.keys()) != null) {
@@ -468,5 +470,24 @@ public final class Backup {
     /** On Windows, the next backup could not replace a link to a file that the database has open. */
     private boolean links() {
         return how.link() && !fileSystem.protectsOpenFiles();
+    }
+
+    /** Reads the checkpoint of a copy. */
+    static Checkpoint readCheckpoint(FileSystem fileSystem, Path root) throws IOException {
+        Path path = root.resolve(BackupFormat.CHECKPOINT_NAME);
+
+        if (!fileSystem.exists(path)) {
+            throw new BackupRefusedException(root + " has lost its checkpoint: the file CHECKPOINT is missing");
+        }
+        byte[] bytes = new byte[AnchorFormat.LENGTH_MAX];
+        int length;
+        try (ReadableFile file = fileSystem.openForReading(path)) {
+            length = file.read(0, bytes, 0, bytes.length);
+        }
+        try {
+            return Checkpoint.parse(new String(bytes, 0, Math.max(0, length), StandardCharsets.UTF_8));
+        } catch (MalformedException e) {
+            throw new BackupRefusedException(path + ": " + e.getMessage(), e);
+        }
     }
 }

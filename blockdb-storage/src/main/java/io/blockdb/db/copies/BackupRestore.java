@@ -17,16 +17,13 @@ import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.db.signing.CheckpointSignatures;
 import io.blockdb.io.FileSystem;
-import io.blockdb.io.ReadableFile;
 import io.blockdb.ledger.DivergedException;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerCopy;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
-import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -93,7 +90,7 @@ public final class BackupRestore {
                     from,
                     temporary,
                     content,
-                    content.checkpoint() ? checkpoint(fileSystem, from.root()) : null,
+                    content.checkpoint() ? Backup.readCheckpoint(fileSystem, from.root()) : null,
                     dropUnsigned);
         }
         if (result.isReadOnly()) {
@@ -285,25 +282,6 @@ public final class BackupRestore {
 
     private void progress(long bytes) {
         progress.done(bytesDone += bytes, bytesTotal);
-    }
-
-    /** Reads the checkpoint of a copy. */
-    static Checkpoint checkpoint(FileSystem fileSystem, Path root) throws IOException {
-        Path path = root.resolve(BackupFormat.CHECKPOINT_NAME);
-
-        if (!fileSystem.exists(path)) {
-            throw new BackupRefusedException(root + " has lost its checkpoint: the file CHECKPOINT is missing");
-        }
-        byte[] bytes = new byte[AnchorFormat.LENGTH_MAX];
-        int length;
-        try (ReadableFile file = fileSystem.openForReading(path)) {
-            length = file.read(0, bytes, 0, bytes.length);
-        }
-        try {
-            return Checkpoint.parse(new String(bytes, 0, Math.max(0, length), StandardCharsets.UTF_8));
-        } catch (MalformedException e) {
-            throw new BackupRefusedException(path + ": " + e.getMessage(), e);
-        }
     }
 
     private void check(Path root, Checkpoint checkpoint, LedgerIntegrityCheck proof, BackupFormat.Content content)

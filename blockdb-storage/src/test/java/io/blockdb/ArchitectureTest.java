@@ -157,7 +157,7 @@ class ArchitectureTest extends ModuleRules {
                 .and()
                 .doNotHaveFullyQualifiedName("io.blockdb.db.index.WriteStallController")
                 .and()
-                .doNotHaveFullyQualifiedName("io.blockdb.db.assembly.Components")
+                .doNotHaveFullyQualifiedName("io.blockdb.db.open.Components")
                 .and()
                 .doNotHaveFullyQualifiedName("io.blockdb.db.Timings")
                 .and()

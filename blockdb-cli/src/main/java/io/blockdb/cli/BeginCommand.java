@@ -1,8 +1,8 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.proofs.VerifiedWrite;
+import io.blockdb.cli.trust.VerifiedWrite;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -1,8 +1,8 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.CliSession;
-import io.blockdb.cli.frame.RootCommand;
-import io.blockdb.cli.frame.TypoSuggestions;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.RootCommand;
+import io.blockdb.cli.options.TypoSuggestions;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Style;

@@ -1,7 +1,7 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.TypoSuggestions;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.TypoSuggestions;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.text.UsageException;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.text.UsageException;
 import java.io.IOException;

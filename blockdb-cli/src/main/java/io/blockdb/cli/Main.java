@@ -1,6 +1,6 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.Streams;

@@ -1,6 +1,6 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.Streams;
 import java.io.IOException;
 import java.io.InputStream;

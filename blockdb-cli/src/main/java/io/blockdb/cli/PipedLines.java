@@ -1,6 +1,6 @@
 package io.blockdb.cli;
 
-import io.blockdb.rows.LineInput;
+import io.blockdb.imports.rows.LineInput;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;

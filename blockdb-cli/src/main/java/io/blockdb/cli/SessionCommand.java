@@ -2,10 +2,10 @@ package io.blockdb.cli;
 
 import io.blockdb.base.Spelling;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.CliSession;
-import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.text.TableNames;

@@ -1,12 +1,12 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.database.TransactionDatabaseProvider;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.TransactionDatabaseProvider;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.proofs.VerifiedWrite;
+import io.blockdb.cli.trust.VerifiedWrite;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
 import io.blockdb.text.CountFormat;

@@ -1,15 +1,15 @@
 package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.database.DatabaseStatistics;
-import io.blockdb.cli.database.EmbeddedDatabase;
-import io.blockdb.cli.database.OneShotDatabaseProvider;
-import io.blockdb.cli.frame.CliSession;
-import io.blockdb.cli.frame.RootCommand;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.DatabaseStatistics;
+import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.backend.OneShotDatabaseProvider;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.RootCommand;
 import io.blockdb.cli.output.ErrorOutput;
-import io.blockdb.cli.proofs.SigningSource;
+import io.blockdb.cli.prove.SigningSource;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Options;

@@ -1,7 +1,7 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.database.TransactionDatabaseProvider;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.backend.TransactionDatabaseProvider;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.text.Text;

@@ -1,9 +1,9 @@
 package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.frame.CliSession;
-import io.blockdb.cli.frame.StateDirectory;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.StateDirectory;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.io.Windows;
 import io.blockdb.text.Text;

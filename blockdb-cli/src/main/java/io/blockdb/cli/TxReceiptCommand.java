@@ -1,9 +1,9 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteDatabaseProvider;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.proofs.AnchoredCheckpointOptions;
+import io.blockdb.cli.prove.AnchoredCheckpointOptions;
 import io.blockdb.proof.Bundle;
 import io.blockdb.text.Text;
 import java.io.IOException;

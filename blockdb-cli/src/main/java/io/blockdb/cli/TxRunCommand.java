@@ -1,10 +1,10 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.proofs.VerifiedWrite;
+import io.blockdb.cli.trust.VerifiedWrite;
 import io.blockdb.io.UserPath;
 import io.blockdb.text.UsageException;
 import java.io.IOException;

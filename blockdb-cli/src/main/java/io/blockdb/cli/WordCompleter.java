@@ -1,10 +1,10 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.CliSession;
-import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.db.TableInfo;
 import java.io.IOException;

@@ -76,7 +76,7 @@ class ArchitectureTest {
                         type -> type.getBaseComponentType().isPrimitive()
                                 || allowed.test(type.getBaseComponentType())
                                 || type.getFullName().equals("io.blockdb.ledger.DiskFullException")
-                                || type.getFullName().matches("io.blockdb.io.(UserPath|PartFile|Windows)")))
+                                || type.getFullName().matches("io.blockdb.io.(UserPath|AtomicOutputFile|Windows)")))
                 .check(CLASSES);
     }
 

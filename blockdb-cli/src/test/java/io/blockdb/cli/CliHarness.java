@@ -3,7 +3,7 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Streams;
 import java.io.ByteArrayInputStream;

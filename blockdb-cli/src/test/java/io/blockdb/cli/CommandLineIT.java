@@ -241,7 +241,7 @@ final class CommandLineIT {
                 " io.blockdb.cli.follow.",
                 " io.blockdb.cli.mirror.",
                 " io.blockdb.cli.entries.ScanCommand",
-                " io.blockdb.cli.frame.RemoteDatabaseProvider",
+                " io.blockdb.cli.options.RemoteDatabaseProvider",
                 " io.blockdb.cli.remote.",
                 " io.blockdb.client.wire.HttpSocket",
                 " java.util.Formatter ",

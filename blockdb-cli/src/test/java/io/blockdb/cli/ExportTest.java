@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Position;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.data.ExportRows;
-import io.blockdb.cli.data.Exporter;
-import io.blockdb.cli.database.EmbeddedDatabase;
+import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.export.ExportRowWriter;
+import io.blockdb.cli.export.Exporter;
 import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRange;
@@ -18,7 +18,7 @@ import io.blockdb.db.Proposal;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.rows.DataFormat;
+import io.blockdb.imports.rows.DataFormat;
 import io.blockdb.service.Moment;
 import io.blockdb.testing.Seed;
 import java.io.ByteArrayOutputStream;
@@ -382,7 +382,7 @@ final class ExportTest {
             try {
                 for (int round = 0; round < 10; round++) {
                     ByteArrayOutputStream out = new ByteArrayOutputStream();
-                    new Exporter(snapshot, null, KeyRange.all(), ExportRows.of(DataFormat.TSV, out), null).fromIndex();
+                    new Exporter(snapshot, null, KeyRange.all(), ExportRowWriter.of(DataFormat.TSV, out), null).fromIndex();
                     List<String> rows =
                             out.toString(StandardCharsets.UTF_8).lines().toList();
                     assertEquals(502, rows.size());

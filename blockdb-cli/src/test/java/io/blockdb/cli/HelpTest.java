@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.Streams;
 import java.nio.file.Files;
 import java.nio.file.Path;

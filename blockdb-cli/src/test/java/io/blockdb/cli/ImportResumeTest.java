@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Author;
-import io.blockdb.cli.data.ImportJournal;
-import io.blockdb.cli.data.ImportJournal.ResumePoint;
-import io.blockdb.cli.database.EmbeddedDatabase;
+import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.imports.ImportJournal;
+import io.blockdb.cli.imports.ImportJournal.ResumePoint;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.WriteBatch;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.database.DatabaseStatistics;
-import io.blockdb.cli.database.OneShotDatabaseProvider;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.DatabaseStatistics;
+import io.blockdb.cli.backend.OneShotDatabaseProvider;
 import io.blockdb.cli.entries.PrefixDeletion;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.db.Options;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.Utf8;
 import io.blockdb.cli.output.TerminalWidth;
-import io.blockdb.rows.LineInput;
+import io.blockdb.imports.rows.LineInput;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;

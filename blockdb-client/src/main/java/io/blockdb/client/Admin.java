@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Admin {
-    private final OperationRunner runner;
+    private final ClientCallExecutor runner;
     private final @Nullable LedgerId ledger;
 
     /**
@@ -61,7 +61,7 @@ public final class Admin {
     }
 
     /** @param ledger the ledger that the client's keys belong to, or null */
-    Admin(OperationRunner runner, @Nullable LedgerId ledger) {
+    Admin(ClientCallExecutor runner, @Nullable LedgerId ledger) {
         this.runner = runner;
         this.ledger = ledger;
     }

@@ -59,14 +59,14 @@ import org.jspecify.annotations.Nullable;
  * calls.
  */
 public final class BlockDbClient implements AutoCloseable {
-    private final OperationRunner runner;
+    private final ClientCallExecutor runner;
     private final Admin admin;
     private final ClientWrites writes;
     private final CheckpointStore store;
     private final @Nullable TrustedDatabase trusted;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
-    BlockDbClient(OperationRunner runner, @Nullable Keyring keys, CheckpointStore store) {
+    BlockDbClient(ClientCallExecutor runner, @Nullable Keyring keys, CheckpointStore store) {
         this.runner = runner;
         this.store = store;
         this.trusted = keys == null

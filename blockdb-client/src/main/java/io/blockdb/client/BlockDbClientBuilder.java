@@ -185,6 +185,6 @@ public final class BlockDbClientBuilder {
                         answerLengthMax,
                         HttpTransport.USER_AGENT))
                 : null;
-        return new BlockDbClient(new OperationRunner(urls, transport, socketPool), keys, store);
+        return new BlockDbClient(new ClientCallExecutor(urls, transport, socketPool), keys, store);
     }
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 final class ClientWrites {
-    private final OperationRunner runner;
+    private final ClientCallExecutor runner;
     private final @Nullable Keyring keys;
     private final @Nullable LedgerId ledger;
     private final @Nullable TrustedDatabase trusted;
@@ -36,7 +36,7 @@ final class ClientWrites {
     private volatile List<LedgerId> related;
 
     /** Keys and their database are both null if the client may write to whichever database the server has. */
-    ClientWrites(OperationRunner runner, @Nullable Keyring keys, @Nullable TrustedDatabase trusted) {
+    ClientWrites(ClientCallExecutor runner, @Nullable Keyring keys, @Nullable TrustedDatabase trusted) {
         this.runner = runner;
         this.keys = keys;
         this.ledger = keys == null ? null : keys.ledgers().get(0);

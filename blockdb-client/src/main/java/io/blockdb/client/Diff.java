@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread; an iterator belongs to one.
  */
 public final class Diff implements Iterable<RecordChange> {
-    private final OperationRunner runner;
+    private final ClientCallExecutor runner;
     private final @Nullable ReadPoint from;
     private final ReadPoint to;
     private final DiffQuery query;
 
-    Diff(OperationRunner runner, @Nullable ReadPoint from, ReadPoint to, DiffQuery query) {
+    Diff(ClientCallExecutor runner, @Nullable ReadPoint from, ReadPoint to, DiffQuery query) {
         this.runner = runner;
         this.from = from;
         this.to = to;

@@ -1,7 +1,7 @@
 package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.io.PartFile;
+import io.blockdb.io.AtomicOutputFile;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
@@ -77,7 +77,7 @@ final class FileCheckpointStore implements CheckpointStore {
     }
 
     private void write(Checkpoint next) throws IOException {
-        PartFile.writeDurably(file, next.note().getBytes(StandardCharsets.UTF_8));
+        AtomicOutputFile.writeDurably(file, next.note().getBytes(StandardCharsets.UTF_8));
     }
 
     private Path beside(String ending) {

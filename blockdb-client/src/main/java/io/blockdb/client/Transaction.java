@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class Transaction implements AutoCloseable {
-    private final OperationRunner runner;
+    private final ClientCallExecutor runner;
     private final TxCalls calls;
     private final Function<Commit, CompletableFuture<Commit>> check;
     private boolean open = true;
@@ -50,7 +50,7 @@ public final class Transaction implements AutoCloseable {
 
     /** @param check fails if a commit belongs to another database */
     Transaction(
-            OperationRunner runner,
+            ClientCallExecutor runner,
             boolean readOnly,
             Author onBehalfOf,
             Function<Commit, CompletableFuture<Commit>> check) {
@@ -62,7 +62,7 @@ public final class Transaction implements AutoCloseable {
     }
 
     /** A transaction whose commit is verified. */
-    Transaction(OperationRunner runner, Author onBehalfOf, WriteCheck verified) {
+    Transaction(ClientCallExecutor runner, Author onBehalfOf, WriteCheck verified) {
         String nonce = WriteCheck.newNonce();
         this.runner = runner;
         this.calls = runner.call(TxCalls.begin(false, nonce, onBehalfOf));
@@ -73,7 +73,7 @@ public final class Transaction implements AutoCloseable {
 
     /** Runs work in a transaction and commits it. After a setback it does so again, until the time is over. */
     static <T extends @Nullable Object> T repeat(
-            OperationRunner runner, Supplier<Transaction> begin, Function<Transaction, T> work) {
+            ClientCallExecutor runner, Supplier<Transaction> begin, Function<Transaction, T> work) {
         ClientBackoff backoff = runner.transport().retryPolicy();
         while (true) {
             Transaction transaction = begin.get();

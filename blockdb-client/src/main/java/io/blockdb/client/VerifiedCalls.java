@@ -30,12 +30,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class VerifiedCalls {
-    private final OperationRunner runner;
+    private final ClientCallExecutor runner;
     private final ClientWrites writes;
     private final TrustedDatabase trusted;
     private final InstantSource clock;
 
-    VerifiedCalls(OperationRunner runner, ClientWrites writes, TrustedDatabase trusted, InstantSource clock) {
+    VerifiedCalls(ClientCallExecutor runner, ClientWrites writes, TrustedDatabase trusted, InstantSource clock) {
         this.runner = runner;
         this.writes = writes;
         this.trusted = trusted;

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class Watch implements AutoCloseable {
     private static final Duration FOR_EVER = Duration.ofDays(365_000);
 
-    private final OperationRunner runner;
+    private final ClientCallExecutor runner;
     private final HttpTransport transport;
     private final WatchRequest request;
     private final ClientBackoff backoff;
@@ -63,7 +63,7 @@ public final class Watch implements AutoCloseable {
      *
      * @param whenClosed called when the watch is closed
      */
-    Watch(OperationRunner runner, WatchRequest request, Consumer<Watch> whenClosed) {
+    Watch(ClientCallExecutor runner, WatchRequest request, Consumer<Watch> whenClosed) {
         runner.checkOpen();
         this.runner = runner;
         this.transport = runner.transport();

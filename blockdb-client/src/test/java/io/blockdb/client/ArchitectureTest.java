@@ -44,7 +44,7 @@ class ArchitectureTest {
                         "belong to the engine's public packages, the JDK or Jackson's core",
                         type -> type.getBaseComponentType().isPrimitive()
                                 || allowed.test(type.getBaseComponentType())
-                                || type.getFullName().equals("io.blockdb.io.PartFile")))
+                                || type.getFullName().equals("io.blockdb.io.AtomicOutputFile")))
                 .check(CLASSES);
     }
 

@@ -5,7 +5,7 @@ import io.blockdb.db.Hits;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
-import io.blockdb.rows.OperationLine;
+import io.blockdb.imports.rows.OperationLine;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

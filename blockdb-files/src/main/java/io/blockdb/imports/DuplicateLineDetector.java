@@ -1,6 +1,6 @@
 package io.blockdb.imports;
 
-import io.blockdb.rows.OperationLine;
+import io.blockdb.imports.rows.OperationLine;
 import java.util.Arrays;
 
 /**

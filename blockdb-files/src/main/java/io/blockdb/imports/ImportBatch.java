@@ -1,9 +1,9 @@
 package io.blockdb.imports;
 
 import io.blockdb.db.WriteBatch;
-import io.blockdb.rows.OperationLine;
-import io.blockdb.rows.SkippedLine;
-import io.blockdb.rows.TableLine;
+import io.blockdb.imports.rows.OperationLine;
+import io.blockdb.imports.rows.SkippedLine;
+import io.blockdb.imports.rows.TableLine;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

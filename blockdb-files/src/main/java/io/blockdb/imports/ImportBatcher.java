@@ -1,11 +1,11 @@
 package io.blockdb.imports;
 
-import io.blockdb.rows.AmbiguousCellException;
-import io.blockdb.rows.InputLine;
-import io.blockdb.rows.OperationInput;
-import io.blockdb.rows.OperationLine;
-import io.blockdb.rows.SkippedLine;
-import io.blockdb.rows.TableLine;
+import io.blockdb.imports.rows.AmbiguousCellException;
+import io.blockdb.imports.rows.InputLine;
+import io.blockdb.imports.rows.OperationInput;
+import io.blockdb.imports.rows.OperationLine;
+import io.blockdb.imports.rows.SkippedLine;
+import io.blockdb.imports.rows.TableLine;
 import io.blockdb.text.UsageException;
 import io.blockdb.text.WriteLimits;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.blockdb.imports;
 
 import io.blockdb.base.TableName;
-import io.blockdb.rows.OperationLine;
-import io.blockdb.rows.TableLine;
+import io.blockdb.imports.rows.OperationLine;
+import io.blockdb.imports.rows.TableLine;
 import java.io.IOException;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.blockdb.imports;
 
 import io.blockdb.db.Commit;
-import io.blockdb.rows.OperationLine;
+import io.blockdb.imports.rows.OperationLine;
 import io.blockdb.service.Cut;
 import io.blockdb.service.ReadPoint;
 import java.io.IOException;

@@ -2,10 +2,10 @@ package io.blockdb.imports;
 
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
-import io.blockdb.rows.InputLine;
-import io.blockdb.rows.OperationLine;
-import io.blockdb.rows.SkippedLine;
-import io.blockdb.rows.TableLine;
+import io.blockdb.imports.rows.InputLine;
+import io.blockdb.imports.rows.OperationLine;
+import io.blockdb.imports.rows.SkippedLine;
+import io.blockdb.imports.rows.TableLine;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.ArrayList;

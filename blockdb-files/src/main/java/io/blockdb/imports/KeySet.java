@@ -1,6 +1,6 @@
 package io.blockdb.imports;
 
-import io.blockdb.rows.OperationLine;
+import io.blockdb.imports.rows.OperationLine;
 import java.util.Arrays;
 
 /** The keys that a batch writes, to see whether one is written twice. Grows with the batch; nothing is removed. */

@@ -2,7 +2,7 @@ package io.blockdb.imports;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Revision;
-import io.blockdb.rows.OperationLine;
+import io.blockdb.imports.rows.OperationLine;
 import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.blockdb.imports;
 
 import io.blockdb.db.Revision;
-import io.blockdb.rows.OperationLine;
+import io.blockdb.imports.rows.OperationLine;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

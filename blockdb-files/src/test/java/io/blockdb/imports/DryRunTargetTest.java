@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.RefusedException;
-import io.blockdb.rows.OperationLine;
+import io.blockdb.imports.rows.OperationLine;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,13 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.Applied;
+import io.blockdb.raft.catchup.SnapshotInstaller;
+import io.blockdb.raft.group.LedgerStateMachine;
+import io.blockdb.raft.health.FaultMonitor;
 import io.blockdb.raft.log.ProposalHeader;
+import io.blockdb.raft.reads.LinearizableReads;
+import io.blockdb.raft.signing.DivergenceDetector;
+import io.blockdb.raft.writes.Proposer;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,12 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.Engine;
+import io.blockdb.raft.group.MemberInfo;
+import io.blockdb.raft.group.MemberStatus;
+import io.blockdb.raft.health.ClockSkewMonitor;
+import io.blockdb.raft.membership.GroupJoiner;
+import io.blockdb.raft.signing.DivergenceDetector;
+import io.blockdb.raft.signing.MemberKeys;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ExecutionException;

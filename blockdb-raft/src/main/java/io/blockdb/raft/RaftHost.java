@@ -5,22 +5,30 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Engine;
 import io.blockdb.raft.calls.EventLoops;
 import io.blockdb.raft.calls.MemberChannels;
-import io.blockdb.raft.calls.MemberCredentials;
-import io.blockdb.raft.calls.MemberTls;
 import io.blockdb.raft.calls.RaftPort;
 import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.calls.ShardHeader;
-import io.blockdb.raft.generations.ForkRecords;
-import io.blockdb.raft.health.AgreedClock;
-import io.blockdb.raft.health.MemberCondition;
+import io.blockdb.raft.catchup.BlockTransfer;
+import io.blockdb.raft.clock.AgreedClock;
+import io.blockdb.raft.group.MemberCondition;
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberInfo;
+import io.blockdb.raft.group.MemberThreads;
+import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.raft.health.SyncProbe;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.LogFiles;
+import io.blockdb.raft.membership.GroupJoiner;
+import io.blockdb.raft.membership.RaftDirectory;
 import io.blockdb.raft.ratis.AwaitedCommits;
 import io.blockdb.raft.ratis.PatchedRpc;
 import io.blockdb.raft.ratis.RaftCallFilter;
 import io.blockdb.raft.ratis.RatisVersion;
 import io.blockdb.raft.ratis.VoteFile;
+import io.blockdb.raft.recovery.ForkRecords;
+import io.blockdb.raft.tls.MemberCredentials;
+import io.blockdb.raft.tls.MemberTls;
+import io.blockdb.raft.upgrade.PeerVersions;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Iterator;
@@ -221,7 +229,7 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
         return members.values();
     }
 
-    /** Whether all members of the cluster are upgraded, as {@link RulesVersionGate#isOpen}. */
+    /** Whether all members of the cluster are upgraded, as {@code RulesVersionGate.isOpen}. */
     boolean isUpgraded() {
         return Objects.requireNonNull(members.get(0)).gate().isOpen();
     }

@@ -7,14 +7,39 @@ import io.blockdb.db.Engine;
 import io.blockdb.db.Options;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.raft.MemberService.SubmitOutcome;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.catchup.SnapshotInstaller;
+import io.blockdb.raft.erasure.ErasureTracker;
+import io.blockdb.raft.erasure.LogPurger;
+import io.blockdb.raft.erasure.MemberErasure;
+import io.blockdb.raft.group.LedgerStateMachine;
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberInfo;
+import io.blockdb.raft.group.MemberService;
+import io.blockdb.raft.group.MemberService.SubmitOutcome;
+import io.blockdb.raft.group.MemberStatus;
+import io.blockdb.raft.group.MemberThreads;
+import io.blockdb.raft.group.PeerDirectory;
+import io.blockdb.raft.group.ReplicationGroup;
+import io.blockdb.raft.group.ShardSettings;
+import io.blockdb.raft.health.ClockSkewMonitor;
 import io.blockdb.raft.health.DiskMonitor;
+import io.blockdb.raft.health.FastFailover;
+import io.blockdb.raft.health.FaultMonitor;
+import io.blockdb.raft.health.UnreachableFollowerLogger;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.ProposalHeader;
+import io.blockdb.raft.membership.GroupJoiner;
+import io.blockdb.raft.membership.Membership;
 import io.blockdb.raft.ratis.AwaitedCommits;
+import io.blockdb.raft.reads.LinearizableReads;
+import io.blockdb.raft.signing.DivergenceDetector;
+import io.blockdb.raft.signing.MemberKeys;
+import io.blockdb.raft.signing.QuorumSigner;
+import io.blockdb.raft.upgrade.RulesVersionGate;
+import io.blockdb.raft.writes.Proposer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +58,7 @@ import org.slf4j.LoggerFactory;
  * A member of a cluster: a database whose writes are ordered by Raft and applied on every member. With shards, a
  * server has one for each shard that it holds ({@link ShardedMember}).
  *
- * <p>{@link #start} returns at once. The node then finds its way into a group ({@link BootstrapPlanner}); until it is in, {@link #database}
+ * <p>{@link #start} returns at once. The node then finds its way into a group ({@code BootstrapPlanner}); until it is in, {@link #database}
  * throws and {@link #waitingFor} says why.
  *
  * <p>Files: the database's, and {@code raft/} beside them with the Raft log, this member's id and {@link AppliedPoint}.

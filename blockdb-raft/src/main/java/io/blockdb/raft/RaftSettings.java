@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.ratis.LogSegments;
 import io.blockdb.raft.ratis.PatchedRpc;
 import java.io.IOException;

@@ -2,6 +2,9 @@ package io.blockdb.raft;
 
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.group.MemberService;
+import io.blockdb.raft.group.PeerDirectory;
+import io.blockdb.raft.group.ReplicationGroup;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Map;

@@ -12,6 +12,8 @@ import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.raft.placement.Balancer;
 import io.blockdb.raft.placement.ClusterTopology;
 import io.blockdb.raft.placement.Holder;

@@ -23,6 +23,8 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Signer;
+import io.blockdb.raft.erasure.MemberErasure;
+import io.blockdb.raft.group.MemberStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,6 +8,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.raft.erasure.MemberErasure;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,6 +4,9 @@ import static io.blockdb.raft.Members.bytes;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberTimeouts;
+import io.blockdb.raft.group.ReplicationGroup;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;

@@ -13,6 +13,8 @@ import io.blockdb.db.LedgerKey;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RaftPort;
 import io.blockdb.raft.calls.RecipientId;
+import io.blockdb.raft.catchup.BlockTransfer;
+import io.blockdb.raft.group.MemberStatus;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Files;

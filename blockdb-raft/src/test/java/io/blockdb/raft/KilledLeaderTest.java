@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.CannotSignException;
+import io.blockdb.raft.group.MemberTimeouts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

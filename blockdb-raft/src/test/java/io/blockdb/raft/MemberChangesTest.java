@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.group.MemberStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.group.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

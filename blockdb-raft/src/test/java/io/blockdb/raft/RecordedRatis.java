@@ -1,5 +1,8 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberTimeouts;
+import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.ratis.OpenLogFile;
 import io.blockdb.testing.Together;

@@ -15,6 +15,8 @@ import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RecipientId;
+import io.blockdb.raft.catchup.BlockTransfer;
+import io.blockdb.raft.membership.FormerCluster;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;

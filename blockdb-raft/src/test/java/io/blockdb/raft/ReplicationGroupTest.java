@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RecipientId;
+import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.ratis.AwaitedCommits;
 import io.blockdb.raft.ratis.NoOpMetricRegistries;
 import io.blockdb.raft.ratis.PatchedRpc;

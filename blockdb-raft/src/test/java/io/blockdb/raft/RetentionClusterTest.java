@@ -15,6 +15,8 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.WireCodec;
+import io.blockdb.raft.group.MemberInfo;
+import io.blockdb.raft.group.MemberStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.testing.Together;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -7,11 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.raft.calls.ClusterSecret;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberRefusedException;
-import io.blockdb.raft.calls.MemberTls;
 import io.blockdb.raft.calls.RecipientId;
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberService;
+import io.blockdb.raft.group.ShardSettings;
+import io.blockdb.raft.tls.ClusterSecret;
+import io.blockdb.raft.tls.MemberTls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

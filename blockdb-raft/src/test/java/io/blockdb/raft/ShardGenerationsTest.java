@@ -7,6 +7,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.format.MemberList;
+import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Files;

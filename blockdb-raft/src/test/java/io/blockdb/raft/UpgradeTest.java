@@ -17,6 +17,8 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.WireCodec;
+import io.blockdb.raft.group.MemberInfo;
+import io.blockdb.raft.upgrade.PeerVersions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

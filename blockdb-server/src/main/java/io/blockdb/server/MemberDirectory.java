@@ -2,7 +2,7 @@ package io.blockdb.server;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.raft.generations.PeerFile;
+import io.blockdb.raft.recovery.PeerFile;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;

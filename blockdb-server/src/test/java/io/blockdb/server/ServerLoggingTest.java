@@ -184,7 +184,7 @@ class ServerLoggingTest {
         LoggerFactory.getLogger("org.apache.ratis.grpc.server.GrpcLogAppender").warn("the same every five seconds");
         java.util.logging.Logger.getLogger("org.apache.ratis.thirdparty.io.grpc")
                 .info("details of gRPC");
-        LoggerFactory.getLogger("io.blockdb.raft.LedgerStateMachine").info("node1 leads the cluster");
+        LoggerFactory.getLogger("io.blockdb.raft.group.LedgerStateMachine").info("node1 leads the cluster");
         logs.stop();
 
         assertEquals(1, lines().size(), lines().toString());

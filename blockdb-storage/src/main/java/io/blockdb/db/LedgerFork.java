@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.io.PartFile;
+import io.blockdb.io.AtomicOutputFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
@@ -63,7 +63,7 @@ public record LedgerFork(long commonBlocks, long ownEntries) {
 
     /** Records the fork of a shard. */
     public void write(Path dataDirectory, int shard) throws IOException {
-        PartFile.writeDurably(file(dataDirectory, shard), (commonBlocks + " " + ownEntries + "\n").getBytes(UTF_8));
+        AtomicOutputFile.writeDurably(file(dataDirectory, shard), (commonBlocks + " " + ownEntries + "\n").getBytes(UTF_8));
     }
 
     /** Deletes the record of a shard. */

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Internal;
 import io.blockdb.db.format.MemberList;
+import io.blockdb.io.AtomicOutputFile;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.FileSystem;
-import io.blockdb.io.PartFile;
 import io.blockdb.io.ReadableFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -67,7 +67,7 @@ public final class MemberFiles {
     /** Asks for a recovery. */
     public static void request(Path root, Recovery recovery) throws IOException {
         String word = recovery.name().toLowerCase(Locale.ROOT);
-        PartFile.writeDurably(root.resolve("raft/RECOVER"), (word + "\n").getBytes(UTF_8));
+        AtomicOutputFile.writeDurably(root.resolve("raft/RECOVER"), (word + "\n").getBytes(UTF_8));
     }
 
     /** Whether a directory names the members of a cluster, as that of a member and its restored backup do. */
@@ -78,7 +78,7 @@ public final class MemberFiles {
     /** Makes a restored directory a copy whose server contacts nobody. */
     public static void detach(Path root) throws IOException {
         String text = "This is a detached copy. Its server contacts no member, bucket, anchor or signer.\n";
-        PartFile.writeDurably(root.resolve(DETACHED), text.getBytes(UTF_8));
+        AtomicOutputFile.writeDurably(root.resolve(DETACHED), text.getBytes(UTF_8));
         deleteIfExists(root.resolve(MemberList.FILE_NAME));
     }
 
@@ -117,8 +117,8 @@ public final class MemberFiles {
             // The mark of a member keeps writers out of both directories. A recovery fills in an empty one.
             Path peer = part.resolve("raft/PEER");
             byte[] id = read(peer);
-            PartFile.writeDurably(peer, id);
-            PartFile.writeDurably(root.resolve("raft/PEER"), id);
+            AtomicOutputFile.writeDurably(peer, id);
+            AtomicOutputFile.writeDurably(root.resolve("raft/PEER"), id);
             request(root, Recovery.REJOIN);
             DISK.syncDirectory(part);
             DISK.syncDirectory(root);

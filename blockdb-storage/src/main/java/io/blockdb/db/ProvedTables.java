@@ -2,7 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.WritePath;
-import io.blockdb.db.proved.TableProvers;
+import io.blockdb.db.stateproofs.TableProvers;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.blockdb.db;
 
-import io.blockdb.db.copies.DatabaseRepair;
+import io.blockdb.db.repair.DatabaseRepair;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

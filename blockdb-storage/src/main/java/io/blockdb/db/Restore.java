@@ -1,8 +1,8 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Internal;
-import io.blockdb.db.copies.BackupRestore;
-import io.blockdb.db.copies.CutRestore;
+import io.blockdb.db.restore.BackupRestore;
+import io.blockdb.db.restore.CutRestore;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ShardLayout;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
-import io.blockdb.db.commit.RetentionSweeper;
 import io.blockdb.db.commit.WritePath;
+import io.blockdb.db.erasure.RetentionReader;
+import io.blockdb.db.erasure.RetentionSweeper;
 import io.blockdb.db.state.ReadView;
-import io.blockdb.db.state.RetentionReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

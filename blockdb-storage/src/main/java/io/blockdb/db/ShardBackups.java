@@ -1,8 +1,8 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Internal;
-import io.blockdb.db.copies.Backup;
-import io.blockdb.db.copies.CutBackup;
+import io.blockdb.db.backup.Backup;
+import io.blockdb.db.backup.CutBackup;
 import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.db.signing.SigningService;

@@ -10,7 +10,7 @@ import io.blockdb.base.Position;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.proof.BlockHeader;
-import io.blockdb.thin.ErasedSpace;
+import io.blockdb.segments.ErasedSpace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

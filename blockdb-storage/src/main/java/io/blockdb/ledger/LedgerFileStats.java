@@ -2,8 +2,8 @@ package io.blockdb.ledger;
 
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
-import io.blockdb.thin.SegmentFile;
-import io.blockdb.thin.ThinFileWriter;
+import io.blockdb.segments.SegmentFile;
+import io.blockdb.segments.ThinFileWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;

@@ -7,7 +7,7 @@ import io.blockdb.base.ReaderCount;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.MappedFile;
 import io.blockdb.ledger.SegmentPool.MapPolicy;
-import io.blockdb.thin.SegmentFile;
+import io.blockdb.segments.SegmentFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
-import io.blockdb.thin.ThinFileWriter;
+import io.blockdb.segments.ThinFileWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.blockdb.io.FileSystem;
 import io.blockdb.io.RandomAccessBytes;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
-import io.blockdb.thin.SegmentFile;
+import io.blockdb.segments.SegmentFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

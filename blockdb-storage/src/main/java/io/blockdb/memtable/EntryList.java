@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A node is a sequence of words in the arena. Its name is the name of its word 0:
  *
  * <pre>
- *   0      first word of the key (KeyWords)
+ *   0      first word of the key (KeyAsLongs)
  *   1      length of the value, 32 bits | name of the next node, 32 bits; 0 at the end
  *   2      sequence
  *   3      name of the value (Arena), 48 bits | length of the key, 16 bits
@@ -72,17 +72,17 @@ final class EntryList {
 
         assert isAbsent(key, keyOffset, keyLength, sequence) : "sequence " + sequence + " inserted twice";
 
-        int keyWords = KeyWords.count(keyLength);
+        int keyWords = KeyAsLongs.count(keyLength);
         long stored = arena.takeValue(value, valueOffset, valueLength);
         int node = arena.takeWords(KEY_REST + keyWords - 1);
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);
-        slab[at] = KeyWords.word(key, keyOffset, keyLength, 0);
+        slab[at] = KeyAsLongs.word(key, keyOffset, keyLength, 0);
         slab[at + LINK] = (long) valueLength << Integer.SIZE;
         slab[at + SEQUENCE] = sequence;
         slab[at + VALUE] = (stored << Character.SIZE) | keyLength;
         for (int i = 1; i < keyWords; i++) {
-            slab[at + KEY_REST - 1 + i] = KeyWords.word(key, keyOffset, keyLength, i);
+            slab[at + KEY_REST - 1 + i] = KeyAsLongs.word(key, keyOffset, keyLength, i);
         }
 
         levels.insert(node, key, keyOffset, keyLength, sequence);
@@ -123,7 +123,7 @@ final class EntryList {
         int at = Arena.indexOf(node);
         int length = (char) slab[at + VALUE];
         long hash = KeyHashTable.mix(length, slab[at]);
-        for (int i = 1; i < KeyWords.count(length); i++) {
+        for (int i = 1; i < KeyAsLongs.count(length); i++) {
             hash = KeyHashTable.mix(hash, slab[at + KEY_REST - 1 + i]);
         }
         return KeyHashTable.finish(hash);
@@ -251,7 +251,7 @@ final class EntryList {
     /** Length of the prefix that the keys of two nodes share. */
     int sharedBytes(int one, int other) {
         int shorter = Math.min(keyLength(one), keyLength(other));
-        for (int i = 0; i < KeyWords.count(shorter); i++) {
+        for (int i = 0; i < KeyAsLongs.count(shorter); i++) {
             long difference = eightBytes(one, i) ^ eightBytes(other, i);
             if (difference != 0) {
                 return Math.min(shorter, i * Long.BYTES + Long.numberOfLeadingZeros(difference) / Byte.SIZE);
@@ -273,7 +273,7 @@ final class EntryList {
 
     /** The bytes in a word of a node's key; zeros after its end. */
     private long eightBytes(int node, int word) {
-        return word >= KeyWords.count(keyLength(node))
+        return word >= KeyAsLongs.count(keyLength(node))
                 ? 0
                 : arena.slabOf(node)[Arena.indexOf(node) + (word == 0 ? 0 : KEY_REST - 1 + word)] ^ Long.MIN_VALUE;
     }
@@ -281,7 +281,7 @@ final class EntryList {
     /** A copy of a node's key. */
     byte[] key(int node) {
         int length = keyLength(node);
-        byte[] words = new byte[KeyWords.count(length) << 3];
+        byte[] words = new byte[KeyAsLongs.count(length) << 3];
         copyKey(node, words);
         return Arrays.copyOf(words, length);
     }
@@ -295,7 +295,7 @@ final class EntryList {
     boolean hasKey(int node, byte[] key, int offset, int length) {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);
-        return slab[at] == KeyWords.word(key, offset, length, 0)
+        return slab[at] == KeyAsLongs.word(key, offset, length, 0)
                 && compareRest(slab, at, key, offset, length, slab[at + SEQUENCE]) == 0;
     }
 
@@ -311,10 +311,10 @@ final class EntryList {
     void copyKey(int node, byte[] target) {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);
-        int words = KeyWords.count((char) slab[at + VALUE]);
-        KeyWords.unpack(slab[at], target, 0);
+        int words = KeyAsLongs.count((char) slab[at + VALUE]);
+        KeyAsLongs.unpack(slab[at], target, 0);
         for (int i = 1; i < words; i++) {
-            KeyWords.unpack(slab[at + KEY_REST - 1 + i], target, i << 3);
+            KeyAsLongs.unpack(slab[at + KEY_REST - 1 + i], target, i << 3);
         }
     }
 
@@ -343,15 +343,15 @@ final class EntryList {
     private int compare(int node, byte[] key, int offset, int length, long sequence) {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);
-        int order = Long.compare(slab[at], KeyWords.word(key, offset, length, 0));
+        int order = Long.compare(slab[at], KeyAsLongs.word(key, offset, length, 0));
         return order != 0 ? order : compareRest(slab, at, key, offset, length, sequence);
     }
 
     private static int compareRest(long[] slab, int at, byte[] key, int offset, int length, long sequence) {
         int nodeLength = (char) slab[at + VALUE];
-        int words = KeyWords.count(Math.min(nodeLength, length));
+        int words = KeyAsLongs.count(Math.min(nodeLength, length));
         for (int i = 1; i < words; i++) {
-            int order = Long.compare(slab[at + KEY_REST - 1 + i], KeyWords.word(key, offset, length, i));
+            int order = Long.compare(slab[at + KEY_REST - 1 + i], KeyAsLongs.word(key, offset, length, i));
             if (order != 0) {
                 return order;
             }

@@ -75,7 +75,7 @@ final class EntryListCursor implements EntryCursor {
     public byte[] keyArray() {
         EntryList current = current();
         if (copied != node) {
-            int room = KeyWords.count(current.keyLength(node)) << 3;
+            int room = KeyAsLongs.count(current.keyLength(node)) << 3;
             if (room > key.length) {
                 key = new byte[Math.max(room, key.length * 2)];
             }

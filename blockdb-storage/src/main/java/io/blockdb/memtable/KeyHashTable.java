@@ -61,9 +61,9 @@ final class KeyHashTable {
     /** The hash of a key. All of its bits are equally well distributed. */
     static int hash(byte[] key, int offset, int length) {
         long hash = length;
-        int words = KeyWords.count(length);
+        int words = KeyAsLongs.count(length);
         for (int i = 0; i < words; i++) {
-            hash = mix(hash, KeyWords.word(key, offset, length, i));
+            hash = mix(hash, KeyAsLongs.word(key, offset, length, i));
         }
         return finish(hash);
     }

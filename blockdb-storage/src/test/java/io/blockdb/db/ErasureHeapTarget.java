@@ -1,6 +1,6 @@
 package io.blockdb.db;
 
-import io.blockdb.db.index.ErasureQueue;
+import io.blockdb.db.erasure.overwrite.ErasureQueue;
 
 /** Queues all erasures of a large ledger, as a restore does while it builds the index. {@link SmallHeapTest} runs it. */
 final class ErasureHeapTarget {

@@ -1,6 +1,6 @@
 package io.blockdb.cli.auth;
 
-import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import picocli.CommandLine.Command;

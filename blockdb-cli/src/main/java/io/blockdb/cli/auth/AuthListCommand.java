@@ -2,7 +2,7 @@ package io.blockdb.cli.auth;
 
 import io.blockdb.access.Account;
 import io.blockdb.access.Principal;
-import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;

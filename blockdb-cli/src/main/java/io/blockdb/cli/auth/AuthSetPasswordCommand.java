@@ -2,8 +2,8 @@ package io.blockdb.cli.auth;
 
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
-import io.blockdb.cli.database.Accounts;
-import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.backend.Accounts;
+import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;

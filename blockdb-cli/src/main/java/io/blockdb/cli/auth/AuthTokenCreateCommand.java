@@ -1,7 +1,7 @@
 package io.blockdb.cli.auth;
 
-import io.blockdb.cli.database.Accounts;
-import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.backend.Accounts;
+import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;

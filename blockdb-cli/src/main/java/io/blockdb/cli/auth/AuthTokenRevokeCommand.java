@@ -1,8 +1,8 @@
 package io.blockdb.cli.auth;
 
 import io.blockdb.access.ApiToken;
-import io.blockdb.cli.database.Accounts;
-import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.backend.Accounts;
+import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.RefusedException;
 import io.blockdb.text.Text;

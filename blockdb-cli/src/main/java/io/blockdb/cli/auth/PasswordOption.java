@@ -1,7 +1,7 @@
 package io.blockdb.cli.auth;
 
 import io.blockdb.base.Utf8;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.text.UsageException;
 import java.io.Console;
 import java.io.FileInputStream;

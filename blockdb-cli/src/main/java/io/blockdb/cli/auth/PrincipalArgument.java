@@ -2,7 +2,7 @@ package io.blockdb.cli.auth;
 
 import io.blockdb.access.Principal;
 import io.blockdb.base.Spelling;
-import io.blockdb.cli.database.Accounts;
+import io.blockdb.cli.backend.Accounts;
 import io.blockdb.db.Principals;
 import io.blockdb.db.RefusedException;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.cluster;
 
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteDatabaseProvider;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.text.Text;

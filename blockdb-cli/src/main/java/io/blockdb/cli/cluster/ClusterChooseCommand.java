@@ -1,7 +1,7 @@
 package io.blockdb.cli.cluster;
 
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Confirmation;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.Confirmation;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.MemberFiles;

@@ -1,11 +1,11 @@
 package io.blockdb.cli.cluster;
 
-import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.backend.ShardDirectories;
+import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.proofs.ShardDirectories;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Engine;
 import io.blockdb.db.LedgerEntries;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.cluster;
 
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.DemoServers;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.DemoServers;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.text.UsageException;

@@ -1,12 +1,12 @@
 package io.blockdb.cli.cluster;
 
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteDatabaseProvider;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Confirmation;
+import io.blockdb.cli.backend.ShardDirectories;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.Confirmation;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.proofs.ShardDirectories;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.MemberFiles.Recovery;

@@ -1,10 +1,10 @@
 package io.blockdb.cli.cluster;
 
-import io.blockdb.cli.database.NotAllowedException;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteDatabaseProvider;
+import io.blockdb.cli.backend.NotAllowedException;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;

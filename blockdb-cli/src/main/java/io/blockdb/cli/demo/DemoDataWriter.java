@@ -3,7 +3,7 @@ package io.blockdb.cli.demo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
+import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.demo.DemoCompany.Customer;
 import io.blockdb.cli.demo.DemoCompany.Sale;
 import io.blockdb.cli.demo.DemoUsers.Author;

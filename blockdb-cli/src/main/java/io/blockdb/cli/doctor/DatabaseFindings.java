@@ -2,10 +2,10 @@ package io.blockdb.cli.doctor;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.UnsupportedFormatException;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.database.DatabaseStatistics;
-import io.blockdb.cli.database.LastSignature;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.DatabaseStatistics;
+import io.blockdb.cli.backend.LastSignature;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.IndexBehindException;

@@ -1,11 +1,11 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.base.TimeText;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.remote.Health;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.output.ErrorReport;
-import io.blockdb.cli.remote.Health;
-import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.blockdb.cli.doctor;
 
+import io.blockdb.cli.backend.remote.Health;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.output.ErrorReport;
-import io.blockdb.cli.remote.Health;
-import io.blockdb.cli.remote.RemoteDatabase;
 import java.io.IOException;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.base.Spelling;
-import io.blockdb.cli.frame.EffectiveSetting;
-import io.blockdb.cli.frame.RootCommand;
+import io.blockdb.cli.options.EffectiveSetting;
+import io.blockdb.cli.options.RootCommand;
 import io.blockdb.cli.output.Streams;
 import java.util.ArrayList;
 import java.util.List;

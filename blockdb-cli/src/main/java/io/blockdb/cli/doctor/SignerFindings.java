@@ -1,6 +1,6 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.backend.DatabaseProvider;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Options;

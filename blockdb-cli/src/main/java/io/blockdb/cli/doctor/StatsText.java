@@ -1,7 +1,7 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.database.DatabaseStatistics;
-import io.blockdb.cli.database.LastSignature;
+import io.blockdb.cli.backend.DatabaseStatistics;
+import io.blockdb.cli.backend.LastSignature;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.DiskUse;
 import io.blockdb.db.Options;

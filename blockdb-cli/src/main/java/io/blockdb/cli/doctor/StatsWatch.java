@@ -1,9 +1,9 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.database.DatabaseStatistics;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.DatabaseStatistics;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.FixedRows;
 import io.blockdb.cli.output.OutputFormat;

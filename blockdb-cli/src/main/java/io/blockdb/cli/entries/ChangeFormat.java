@@ -2,7 +2,7 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.Author;
 import io.blockdb.base.TimeText;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.db.ActivityQuery;

@@ -1,12 +1,12 @@
 package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.proofs.VerifiedWrite;
+import io.blockdb.cli.trust.VerifiedWrite;
 import io.blockdb.db.Commit;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.WriteBatch;

@@ -1,14 +1,14 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.SingleShardGuard;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.PeriodOptions;
-import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.SingleShardGuard;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.PeriodOptions;
+import io.blockdb.cli.options.TableOption;
+import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.proofs.CheckedDiff;
+import io.blockdb.cli.trust.CheckedDiff;
 import io.blockdb.client.AsOf;
 import io.blockdb.client.Verdict;
 import io.blockdb.db.DiffQuery;

@@ -1,6 +1,6 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;

@@ -1,13 +1,13 @@
 package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.EmbeddedDatabase;
-import io.blockdb.cli.frame.AtOption;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.SinceExpiredOption;
-import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.options.AtOption;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SinceExpiredOption;
+import io.blockdb.cli.options.TableOption;
+import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;

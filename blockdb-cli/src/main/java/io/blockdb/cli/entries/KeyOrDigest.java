@@ -1,6 +1,6 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.cli.proofs.DigestOption;
+import io.blockdb.cli.check.DigestOption;
 import io.blockdb.client.FileDigest;
 import io.blockdb.text.UsageException;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.PeriodOptions;
-import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.PeriodOptions;
+import io.blockdb.cli.options.TableOption;
+import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.client.AsOf;

@@ -2,11 +2,11 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.frame.CliSession;
-import io.blockdb.cli.frame.Confirmation;
-import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.Confirmation;
+import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;

@@ -1,20 +1,20 @@
 package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.proofs.ReceiptFile;
-import io.blockdb.cli.proofs.VerifiedWrite;
+import io.blockdb.cli.prove.ReceiptFile;
+import io.blockdb.cli.trust.VerifiedWrite;
 import io.blockdb.client.FileDigest;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.imports.rows.OperationLine;
 import io.blockdb.proof.Receipt;
-import io.blockdb.rows.OperationLine;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.EntryKey;

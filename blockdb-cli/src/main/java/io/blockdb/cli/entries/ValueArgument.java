@@ -1,7 +1,7 @@
 package io.blockdb.cli.entries;
 
 import io.blockdb.base.Utf8;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.UsageException;

@@ -3,13 +3,13 @@ package io.blockdb.cli.follow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteDatabaseProvider;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.postgres.PostgresUrl;
 import io.blockdb.cli.postgres.SqlSession;
-import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.JsonTree;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;

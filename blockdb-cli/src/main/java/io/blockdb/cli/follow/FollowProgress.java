@@ -1,7 +1,7 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;

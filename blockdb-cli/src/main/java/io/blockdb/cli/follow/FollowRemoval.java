@@ -1,8 +1,8 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.output.ErrorReport;
-import io.blockdb.cli.remote.RemoteDatabase;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.sql.SQLException;

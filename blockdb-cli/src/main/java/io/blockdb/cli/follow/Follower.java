@@ -1,9 +1,9 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.postgres.PostgresUrl;
 import io.blockdb.cli.postgres.SqlSession;
-import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.db.RefusedException;

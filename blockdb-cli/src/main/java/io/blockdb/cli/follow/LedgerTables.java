@@ -1,8 +1,8 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.NotAllowedException;
-import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.cli.backend.NotAllowedException;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.service.Moment;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.BulkCalls;
 import io.blockdb.client.wire.IdempotentWriter;

@@ -3,7 +3,7 @@ package io.blockdb.cli.follow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.client.wire.BulkCalls;
 import io.blockdb.client.wire.PagedQuery;
 import io.blockdb.client.wire.Write;

@@ -1,8 +1,8 @@
 package io.blockdb.cli.mirror;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.postgres.SqlSession;
-import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.EntryCalls.WatchedEntry;
 import io.blockdb.text.UsageException;
 import java.io.IOException;

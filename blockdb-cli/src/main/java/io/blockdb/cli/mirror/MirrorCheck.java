@@ -2,10 +2,10 @@ package io.blockdb.cli.mirror;
 
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.postgres.SqlSession;
-import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.db.Revision;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;

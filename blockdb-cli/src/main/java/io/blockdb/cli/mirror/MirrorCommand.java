@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Spelling;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteDatabaseProvider;
-import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.postgres.PostgresUrl;
 import io.blockdb.cli.postgres.SqlSession;
-import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.db.KeyRange;

@@ -2,11 +2,11 @@ package io.blockdb.cli.mirror;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.NotAllowedException;
-import io.blockdb.cli.frame.RemoteDatabaseProvider;
-import io.blockdb.cli.frame.RemoteShards;
-import io.blockdb.cli.remote.RemoteDatabase;
-import io.blockdb.cli.remote.RemoteWatch;
+import io.blockdb.cli.backend.NotAllowedException;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.backend.remote.RemoteWatch;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.RemoteShards;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.EntryCalls.WatchedEntry;
 import io.blockdb.db.Revision;

@@ -1,6 +1,6 @@
 package io.blockdb.cli.mirror;
 
-import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.text.CountFormat;
 

@@ -1,6 +1,6 @@
 package io.blockdb.cli.tables;
 
-import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;

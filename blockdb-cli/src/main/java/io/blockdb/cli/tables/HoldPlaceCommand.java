@@ -1,7 +1,7 @@
 package io.blockdb.cli.tables;
 
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.db.Commit;

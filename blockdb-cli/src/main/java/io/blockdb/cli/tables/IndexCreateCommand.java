@@ -1,8 +1,8 @@
 package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;

@@ -1,9 +1,9 @@
 package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.frame.CliSession;
-import io.blockdb.cli.frame.Confirmation;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.Confirmation;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.service.TableDefinitions;

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.EmbeddedDatabase;
-import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRotation;

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.remote.ClientCredentials;
-import io.blockdb.cli.remote.RemoteDatabase;
-import io.blockdb.cli.remote.RemoteStore;
-import io.blockdb.cli.remote.SocketTransport;
+import io.blockdb.cli.backend.remote.ClientCredentials;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.backend.remote.RemoteStore;
+import io.blockdb.cli.backend.remote.SocketTransport;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import io.blockdb.base.TableName;
 import io.blockdb.base.Utf8;
 import io.blockdb.imports.KeySet;
-import io.blockdb.rows.OperationLine;
+import io.blockdb.imports.rows.OperationLine;
 import io.blockdb.testing.Seed;
 import io.blockdb.text.OutputLineBuffer;
 import java.io.IOException;

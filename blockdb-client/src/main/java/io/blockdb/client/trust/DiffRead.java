@@ -214,7 +214,7 @@ public final class DiffRead {
         for (boolean more = hint.eventCount() > hint.events().size();
                 more;
                 more = cursor != null && cursors.add(cursor)) {
-            ProofSource.Hints page = trusted.source().history(query.table(), hint.key(), cursor);
+            UntrustedEvidenceSource.Hints page = trusted.source().history(query.table(), hint.key(), cursor);
             page.entries().forEach(entry -> sequences.add(entry.sequence()));
             cursor = page.cursor();
         }

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cosigns whether to ask for the signatures of all members that hold a ledger
  */
-public record HttpProofs(Sender sender, boolean cosigns) implements ProofSource {
+public record HttpProofs(Sender sender, boolean cosigns) implements UntrustedEvidenceSource {
     /** Sends calls, and reports their failures as the client's exceptions. */
     public interface Sender {
         /** Sends a call, and waits for its result. */

@@ -90,7 +90,7 @@ public final class StatePager implements Iterator<ProvedPage> {
         return page;
     }
 
-    private StateProof fetch(ProofSource from, LedgerId id, StateQuestion asked) {
+    private StateProof fetch(UntrustedEvidenceSource from, LedgerId id, StateQuestion asked) {
         try {
             return aged ? from.anyState(id, asked) : from.state(id, asked);
         } catch (IllegalArgumentException e) {

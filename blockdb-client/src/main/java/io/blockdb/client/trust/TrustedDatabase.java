@@ -55,7 +55,7 @@ public final class TrustedDatabase {
     private final Keyring given;
     private final CheckpointStore first;
     private final Function<LedgerId, CheckpointStore> others;
-    private final ProofSource source;
+    private final UntrustedEvidenceSource source;
 
     private volatile @Nullable Ledgers learned;
     private volatile boolean provesWrites;
@@ -85,7 +85,7 @@ public final class TrustedDatabase {
      * @param others gives the stores of the other shards
      */
     public TrustedDatabase(
-            Keyring given, CheckpointStore first, Function<LedgerId, CheckpointStore> others, ProofSource source) {
+            Keyring given, CheckpointStore first, Function<LedgerId, CheckpointStore> others, UntrustedEvidenceSource source) {
         this.given = given;
         this.first = first;
         this.others = others;
@@ -97,7 +97,7 @@ public final class TrustedDatabase {
         return aged;
     }
 
-    ProofSource source() {
+    UntrustedEvidenceSource source() {
         return source;
     }
 
@@ -148,7 +148,7 @@ public final class TrustedDatabase {
     }
 
     /** The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards. */
-    private Ledgers learn(ProofSource from) {
+    private Ledgers learn(UntrustedEvidenceSource from) {
         Receipt receipt = from.layout();
         if (receipt == null) {
             if (given.ledgers().size() > 1) {
@@ -195,7 +195,7 @@ public final class TrustedDatabase {
         return id.equals(all().get(0)) ? null : id;
     }
 
-    private TrustedLedger ledger(LedgerId id, ProofSource from) {
+    private TrustedLedger ledger(LedgerId id, UntrustedEvidenceSource from) {
         LedgerId named = named(id);
         return new TrustedLedger(
                         verifier(keys(), id), named == null ? first : others.apply(id), checkpoints(from, named))
@@ -206,7 +206,7 @@ public final class TrustedDatabase {
         return prefixes.computeIfAbsent(id, unused -> new KnownPrefixes());
     }
 
-    private static TrustedLedger.Source checkpoints(ProofSource from, @Nullable LedgerId ledger) {
+    private static TrustedLedger.Source checkpoints(UntrustedEvidenceSource from, @Nullable LedgerId ledger) {
         return new TrustedLedger.Source() {
             @Override
             public Checkpoint checkpoint(long atLeast) {
@@ -221,7 +221,7 @@ public final class TrustedDatabase {
     }
 
     /** The member that answers signs alone, perhaps with a key that is not trusted. If that is too little, all are asked. */
-    <T extends @Nullable Object> T cosignedIfNeeded(Function<ProofSource, T> proof) {
+    <T extends @Nullable Object> T cosignedIfNeeded(Function<UntrustedEvidenceSource, T> proof) {
         if (given.threshold() > 1) {
             return proof.apply(source.cosigned());
         }
@@ -417,8 +417,8 @@ public final class TrustedDatabase {
     }
 
     private @Nullable ProvedReceipt receipt(
-            LedgerId id, Function<ProofSource, @Nullable Receipt> fetch, Predicate<Receipt> wanted) {
-        Function<ProofSource, @Nullable ProvedReceipt> proof = from -> {
+            LedgerId id, Function<UntrustedEvidenceSource, @Nullable Receipt> fetch, Predicate<Receipt> wanted) {
+        Function<UntrustedEvidenceSource, @Nullable ProvedReceipt> proof = from -> {
             TrustedLedger ledger = ledger(id, from);
             Checkpoint before = ledger.remembered();
             Receipt receipt = fetch.apply(from);

@@ -1,9 +1,9 @@
 package io.blockdb.raft.rules;
 
-import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.RaftMember;
-import io.blockdb.raft.ShardSettings;
 import io.blockdb.raft.ShardedMember;
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.blockdb.raft.rules;
 
 import io.blockdb.db.Options;
-import io.blockdb.raft.MemberConfig;
-import io.blockdb.raft.MemberTimeouts;
 import io.blockdb.raft.RaftMember;
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -5,11 +5,11 @@ import io.blockdb.db.Revision;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.Wanted;
-import io.blockdb.server.ledgers.LedgerTarget;
-import io.blockdb.server.ledgers.ProofService;
-import io.blockdb.server.ledgers.Prover;
-import io.blockdb.server.ledgers.StateRequest;
 import io.blockdb.server.net.RequestLimits;
+import io.blockdb.server.proofs.LedgerTarget;
+import io.blockdb.server.proofs.MemberProofCalls;
+import io.blockdb.server.proofs.ProofService;
+import io.blockdb.server.proofs.StateRequest;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Task;
 import io.blockdb.v1.GetBundleRequest;
@@ -183,7 +183,7 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
     private CompletableFuture<GetCheckpointsResponse> checkpoints(GrpcCall call, GetCheckpointsRequest request)
             throws IOException {
         GetCheckpointsResponse.Builder answer = GetCheckpointsResponse.newBuilder();
-        for (Prover.Signed signed : proofs.checkpoints(request.getCosigned())) {
+        for (MemberProofCalls.Signed signed : proofs.checkpoints(request.getCosigned())) {
             answer.addCheckpoints(io.blockdb.v1.Checkpoint.newBuilder()
                     .setLedgerId(signed.ledger().toString())
                     .setTreeSize(signed.treeSize())

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.ByteWriter;
 import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.server.admin.LedgerRequestForwarder;
+import io.blockdb.server.admin.LedgerRequestForwarder.Reply;
 import io.blockdb.server.http.json.HttpProblem;
-import io.blockdb.server.ledgers.LedgerRequestForwarder;
-import io.blockdb.server.ledgers.LedgerRequestForwarder.Reply;
 import io.blockdb.server.node.UnavailableException;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;

@@ -1,6 +1,6 @@
 package io.blockdb.server.node;
 
-import io.blockdb.raft.MemberStatus;
+import io.blockdb.raft.group.MemberStatus;
 import io.blockdb.server.config.AuthSettings;
 import io.blockdb.settings.Setting;
 import io.blockdb.settings.SettingValues;

@@ -1,8 +1,8 @@
 package io.blockdb.server.node;
 
-import io.blockdb.raft.MemberStatus;
 import io.blockdb.raft.calls.Voter;
-import io.blockdb.raft.health.MemberCondition;
+import io.blockdb.raft.group.MemberCondition;
+import io.blockdb.raft.group.MemberStatus;
 import io.blockdb.raft.placement.ClusterTopology;
 import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.server.node.ClusterHealth.Problem;

@@ -2,7 +2,7 @@ package io.blockdb.server.node;
 
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
-import io.blockdb.raft.calls.MemberCertificate;
+import io.blockdb.raft.tls.MemberCertificate;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.tls.CertificateExpiry;

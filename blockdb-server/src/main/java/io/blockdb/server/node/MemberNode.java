@@ -1,14 +1,14 @@
 package io.blockdb.server.node;
 
 import io.blockdb.db.Options;
-import io.blockdb.raft.FormerCluster;
-import io.blockdb.raft.MemberConfig;
-import io.blockdb.raft.MemberStatus;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.NotServedException;
-import io.blockdb.raft.health.AgreedClock;
+import io.blockdb.raft.clock.AgreedClock;
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberStatus;
+import io.blockdb.raft.membership.FormerCluster;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.settings.DatabaseSettings;

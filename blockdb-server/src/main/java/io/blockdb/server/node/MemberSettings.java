@@ -1,10 +1,10 @@
 package io.blockdb.server.node;
 
 import io.blockdb.db.Options;
-import io.blockdb.raft.MemberConfig;
-import io.blockdb.raft.MemberTimeouts;
-import io.blockdb.raft.calls.ClusterSecret;
-import io.blockdb.raft.calls.MemberCredentials;
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberTimeouts;
+import io.blockdb.raft.tls.ClusterSecret;
+import io.blockdb.raft.tls.MemberCredentials;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;

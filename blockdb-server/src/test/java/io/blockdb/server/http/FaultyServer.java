@@ -1,15 +1,15 @@
 package io.blockdb.server.http;
 
 import io.blockdb.db.Timings;
+import io.blockdb.server.admin.LedgerServices;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.anchors.WitnessSetup;
+import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.MonitoringSources;
-import io.blockdb.server.ledgers.BackupTask;
-import io.blockdb.server.ledgers.LedgerServices;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;

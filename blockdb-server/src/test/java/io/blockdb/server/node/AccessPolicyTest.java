@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.raft.MemberStatus;
-import io.blockdb.raft.health.MemberCondition;
+import io.blockdb.raft.group.MemberCondition;
+import io.blockdb.raft.group.MemberStatus;
 import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.ServerConfig;
 import java.util.HashMap;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.raft.MemberStatus;
-import io.blockdb.raft.health.MemberCondition;
+import io.blockdb.raft.group.MemberCondition;
+import io.blockdb.raft.group.MemberStatus;
 import io.blockdb.server.node.ClusterHealth.Problem;
 import java.util.List;
 import org.junit.jupiter.api.Test;

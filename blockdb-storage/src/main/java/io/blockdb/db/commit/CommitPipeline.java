@@ -9,7 +9,7 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.Timings;
 import io.blockdb.db.find.UniqueClaims;
-import io.blockdb.db.search.FieldIndexes;
+import io.blockdb.db.find.execution.FieldIndexes;
 import io.blockdb.db.state.LedgerState;
 import java.io.IOException;
 import java.time.Duration;

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record BucketPolicy(Duration lock, InstantSource clock, int packSteps, int packBytes, int mergeCount) {
     /** How long steps and points stay beside their pack. Shards can be restored to each of these points. */
-    static final Duration STEP_LIFE = Duration.ofDays(1);
+    public static final Duration STEP_LIFE = Duration.ofDays(1);
 
-    static final Duration MERGE_AGE = Duration.ofDays(7);
+    public static final Duration MERGE_AGE = Duration.ofDays(7);
 
-    static final InstantSource MACHINE =
+    public static final InstantSource MACHINE =
             () -> Instant.ofEpochMilli(Environment.system().clock().micros() / 1000);
 
     /** The policy of a server. A pack is built in memory, so a small heap gets smaller packs. */
@@ -30,27 +30,26 @@ public record BucketPolicy(Duration lock, InstantSource clock, int packSteps, in
         return new BucketPolicy(lock, MACHINE, 1000, (int) packBytes, 48);
     }
 
-    Duration stepLock() {
+    public Duration stepLock() {
         return min(lock, STEP_LIFE);
     }
 
-    Duration packLock(boolean interim) {
+    public Duration packLock(boolean interim) {
         return interim ? min(lock, MERGE_AGE.multipliedBy(2)) : lock;
     }
 
     /** When a lock ends that begins now; null for no lock. */
-    @Nullable
-    Instant until(Duration time) {
+    public @Nullable Instant until(Duration time) {
         return time.isZero() ? null : clock.instant().plus(time);
     }
 
     /** At this age a step is packed, long before its lock ends. */
-    Duration packAge() {
+    public Duration packAge() {
         return lock.isZero() ? Duration.ofHours(1) : min(lock.dividedBy(4), Duration.ofHours(1));
     }
 
     /** Whether a lock that began with a version has ended. A directory has no locks. */
-    boolean hasOutlived(Version version, Duration firstLock) {
+    public boolean hasOutlived(Version version, Duration firstLock) {
         Instant written = version.time();
         return written == null || firstLock.isZero() || written.plus(firstLock).isBefore(clock.instant());
     }

@@ -15,6 +15,7 @@ import io.blockdb.db.Timings;
 import io.blockdb.db.duty.Duties;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
+import io.blockdb.db.erasure.overwrite.ErasureExecutor;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;

@@ -11,6 +11,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.IndexBehindException;
 import io.blockdb.db.Options;
+import io.blockdb.db.erasure.overwrite.ErasureQueue;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.ledger.ValueLocation;
 import io.blockdb.manifest.IndexVersion;

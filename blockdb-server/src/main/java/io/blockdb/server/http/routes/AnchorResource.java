@@ -11,7 +11,7 @@ import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
-import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.proofs.LedgerTarget;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.server.admin.LedgerServices;
 import io.blockdb.server.anchors.WitnessSetup;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.config.ServerSettings;
@@ -7,7 +8,6 @@ import io.blockdb.server.feed.Feed;
 import io.blockdb.server.http.HttpForwarder;
 import io.blockdb.server.http.HttpServer;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.ledgers.LedgerServices;
 import io.blockdb.server.net.Http2Protocol;
 import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.Node;

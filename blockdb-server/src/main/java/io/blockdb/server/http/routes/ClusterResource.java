@@ -1,6 +1,7 @@
 package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.server.admin.MembershipService;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.HttpArguments;
@@ -12,7 +13,6 @@ import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.Json;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.RecordJson;
-import io.blockdb.server.ledgers.MembershipService;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.ShardStatus;

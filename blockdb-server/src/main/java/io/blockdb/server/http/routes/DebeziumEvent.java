@@ -2,7 +2,7 @@ package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.blockdb.input.ObjectParser;
+import io.blockdb.imports.json.ObjectParser;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;

@@ -10,7 +10,7 @@ import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.DiffJson;
 import io.blockdb.server.http.json.NameValidator;
-import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DiffCursor;

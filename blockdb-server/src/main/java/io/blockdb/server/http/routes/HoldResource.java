@@ -13,7 +13,7 @@ import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
-import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.proofs.LedgerTarget;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;

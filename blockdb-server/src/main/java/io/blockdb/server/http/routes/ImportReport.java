@@ -7,7 +7,7 @@ import io.blockdb.imports.ImportTarget;
 import io.blockdb.imports.Importer;
 import io.blockdb.imports.ReportLineSelector;
 import io.blockdb.imports.ReportLineSelector.Outcome;
-import io.blockdb.rows.ImportLayout;
+import io.blockdb.imports.rows.ImportLayout;
 import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,9 +1,10 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
-import io.blockdb.rows.DataFormat;
-import io.blockdb.rows.FileOptions;
-import io.blockdb.rows.TypeOptions;
+import io.blockdb.imports.rows.DataFormat;
+import io.blockdb.imports.rows.FileOptions;
+import io.blockdb.imports.rows.TypeOptions;
+import io.blockdb.server.admin.ReportService;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.HttpArguments;
@@ -16,7 +17,6 @@ import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.NameValidator;
-import io.blockdb.server.ledgers.ReportService;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.service.Deadline;
 import io.blockdb.text.CountFormat;

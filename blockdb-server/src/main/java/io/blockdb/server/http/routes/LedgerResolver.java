@@ -1,13 +1,13 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
+import io.blockdb.server.admin.LedgerRequestForwarder;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpForwarder;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.json.HttpProblem;
-import io.blockdb.server.ledgers.LedgerRequestForwarder;
-import io.blockdb.server.ledgers.LedgerTarget;
 import io.blockdb.server.net.InputSanitizer;
+import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.ReadPoint;

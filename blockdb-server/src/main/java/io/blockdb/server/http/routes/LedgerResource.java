@@ -15,10 +15,10 @@ import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.RecordJson;
-import io.blockdb.server.ledgers.EndorsementService;
-import io.blockdb.server.ledgers.LedgerTarget;
-import io.blockdb.server.ledgers.ProofService;
-import io.blockdb.server.ledgers.Prover;
+import io.blockdb.server.proofs.EndorsementService;
+import io.blockdb.server.proofs.LedgerTarget;
+import io.blockdb.server.proofs.MemberProofCalls;
+import io.blockdb.server.proofs.ProofService;
 import io.blockdb.service.ReadPoint;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -124,7 +124,7 @@ record LedgerResource(
     }
 
     private void checkpoints(Context ctx) throws IOException {
-        List<Prover.Signed> all = proofs.checkpoints(HttpArguments.flag(ctx, "cosigned"));
+        List<MemberProofCalls.Signed> all = proofs.checkpoints(HttpArguments.flag(ctx, "cosigned"));
         HttpReplies.success(ctx, json -> RecordJson.byShard(json, "checkpoints", all));
     }
 

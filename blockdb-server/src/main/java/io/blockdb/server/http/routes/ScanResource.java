@@ -12,7 +12,7 @@ import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
-import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ScanCursor;

@@ -17,7 +17,7 @@ import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.NameValidator;
-import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Moment;
 import io.blockdb.service.TableDefinitions;

@@ -7,8 +7,8 @@ import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.HttpProblem;
-import io.blockdb.server.ledgers.ProofService;
-import io.blockdb.server.ledgers.Prover;
+import io.blockdb.server.proofs.MemberProofCalls;
+import io.blockdb.server.proofs.ProofService;
 import io.blockdb.witness.AddCheckpointRequest;
 import io.blockdb.witness.AddCheckpointResponse;
 import io.javalin.http.Context;
@@ -48,7 +48,7 @@ record WitnessResource(WitnessSetup witnesses, ProofService proofs) {
 
     private void submissionKeys(Context ctx) throws IOException {
         StringBuilder keys = new StringBuilder();
-        for (Prover.Signed signed : proofs.checkpoints(false)) {
+        for (MemberProofCalls.Signed signed : proofs.checkpoints(false)) {
             String origin = signed.note().substring(0, signed.note().indexOf('\n'));
             keys.append(witnesses.submissionKey(origin)).append('\n');
         }

@@ -1,0 +1,118 @@
+package io.blockdb.cli.audit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.cli.audit.AuditSource.DatedCheckpoint;
+import io.blockdb.cli.audit.AuditSource.Remembered;
+import io.blockdb.cli.audit.AuditSource.TimeGap;
+import io.blockdb.io.AtomicOutputFile;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.SignedNote;
+import java.io.IOException;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.Properties;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What earlier audits have found in one bucket, or in the stamps: one file of properties for each ledger.
+ *
+ * <p>Threading: any thread; several processes may share the files.
+ *
+ * @param directory where the files are
+ * @param address tells this evidence from other evidence of its kind
+ * @param terms all that the findings depend on. Under other terms only the remembered checkpoint counts
+ */
+record AuditMemory(Path directory, AuditSource.Kind kind, String address, String terms) {
+    /**
+     * The findings of an earlier audit.
+     *
+     * @param sameTerms whether they were made under the terms of this one
+     */
+    record Findings(AuditSource source, Checkpoint last, boolean sameTerms) {}
+
+    Path file(LedgerId ledger) {
+        return directory.resolve(
+                ledger + "." + kind + "-" + SignedNote.hashOf(address).substring(0, 16));
+    }
+
+    /** Null if nothing is remembered. */
+    @Nullable
+    Findings read(LedgerId ledger) throws IOException {
+        Properties stored = new Properties();
+        try (Reader in = Files.newBufferedReader(file(ledger), UTF_8)) {
+            stored.load(in);
+            AuditSource source = new AuditSource(kind);
+            DatedCheckpoint last = checkpoint(stored, "last");
+            source.checkpoints = Long.parseLong(stored.getProperty("checkpoints", ""));
+            source.first = checkpoint(stored, "first");
+            source.last = last;
+            source.late = gap(stored, "late");
+            source.ahead = gap(stored, "ahead");
+            source.remembered = new Remembered(time(stored, "audited"), source.checkpoints, last.size());
+            return new Findings(
+                    source, last.checkpoint(), SignedNote.hashOf(terms).equals(stored.getProperty("terms")));
+        } catch (NoSuchFileException absent) {
+            return null;
+        } catch (MalformedException | IllegalArgumentException | DateTimeParseException e) {
+            throw new IOException("it is damaged: " + e.getMessage(), e);
+        }
+    }
+
+    private static DatedCheckpoint checkpoint(Properties stored, String name) throws MalformedException {
+        return new DatedCheckpoint(Checkpoint.parse(stored.getProperty(name, "")), time(stored, name + ".time"));
+    }
+
+    private static @Nullable TimeGap gap(Properties stored, String name) {
+        String height = stored.getProperty(name);
+        return height == null
+                ? null
+                : new TimeGap(Long.parseLong(height), time(stored, name + ".dated"), time(stored, name + ".anchored"));
+    }
+
+    private static Instant time(Properties stored, String name) {
+        return Instant.parse(stored.getProperty(name, ""));
+    }
+
+    /** Stores the findings, if the largest checkpoint is binding: the next audit begins there. */
+    void write(LedgerId ledger, AuditSource source, Instant now) throws IOException {
+        if (source.first == null
+                || source.last == null
+                || source.binding == null
+                || source.binding.size() < source.last.size()) {
+            return;
+        }
+        Properties stored = new Properties();
+        stored.setProperty("terms", SignedNote.hashOf(terms));
+        stored.setProperty("audited", now.toString());
+        stored.setProperty("checkpoints", Long.toString(source.checkpoints));
+        put(stored, "first", source.first);
+        put(stored, "last", source.last);
+        put(stored, "late", source.late);
+        put(stored, "ahead", source.ahead);
+        StringWriter text = new StringWriter();
+        stored.store(text, "What blockdb-cli audit has checked");
+        Files.createDirectories(directory);
+        AtomicOutputFile.write(file(ledger), text.toString().getBytes(UTF_8));
+    }
+
+    private static void put(Properties stored, String name, DatedCheckpoint dated) {
+        stored.setProperty(name, dated.checkpoint().note());
+        stored.setProperty(name + ".time", String.valueOf(dated.time()));
+    }
+
+    private static void put(Properties stored, String name, @Nullable TimeGap gap) {
+        if (gap != null) {
+            stored.setProperty(name, Long.toString(gap.height()));
+            stored.setProperty(name + ".dated", gap.dated().toString());
+            stored.setProperty(name + ".anchored", gap.anchored().toString());
+        }
+    }
+}

@@ -1,0 +1,248 @@
+package io.blockdb.cli.backend;
+
+import io.blockdb.anchors.AnchorFiles;
+import io.blockdb.anchors.EndorsedNotes;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BackupOptions;
+import io.blockdb.db.BackupReport;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Clocks;
+import io.blockdb.db.Commit;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.DutyStatus;
+import io.blockdb.db.Erasure;
+import io.blockdb.db.IndexInfo;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.db.Stats;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceRights;
+import io.blockdb.evidence.EvidenceSelection;
+import io.blockdb.evidence.EvidenceWriter;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.Wanted;
+import io.blockdb.service.EntryKey;
+import io.blockdb.service.ErasedValue;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.LocalProofs;
+import io.blockdb.service.LocalStore;
+import io.blockdb.service.Maintenance;
+import io.blockdb.service.Replica;
+import io.blockdb.service.Store;
+import io.blockdb.service.StoreException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A database that is open in this process. Whoever opened it closes it.
+ *
+ * <p>Threading: as {@link BlockDb}.
+ */
+public final class EmbeddedDatabase implements Database, Maintenance, Replica {
+    private final BlockDb db;
+    private final ReadHook beforeReading;
+
+    /** Runs before keys or tables are read. */
+    interface ReadHook {
+        void run() throws IOException;
+    }
+
+    public EmbeddedDatabase(BlockDb db) {
+        this(db, () -> {});
+    }
+
+    EmbeddedDatabase(BlockDb db, ReadHook beforeReading) {
+        this.db = db;
+        this.beforeReading = beforeReading;
+    }
+
+    @Override
+    public BlockDb database() {
+        return db;
+    }
+
+    @Override
+    public Store store() throws IOException {
+        beforeReading.run();
+        return new LocalStore(this);
+    }
+
+    /** Only the cluster knows which shard gets a write. */
+    @Override
+    public Store writable() throws IOException {
+        SingleShardGuard.refuse(db, "write");
+        return new LocalStore(this);
+    }
+
+    @Override
+    public void buildIndexes(CopyProgress progress) throws IOException {
+        db.buildIndexes(progress);
+    }
+
+    /**
+     * Returns the engine, for work that is only possible with the directory.
+     *
+     * @throws IllegalStateException if the database is on a server; call {@code RootCommand.requireDirectory} first
+     */
+    public static BlockDb engine(Database database) {
+        if (database instanceof EmbeddedDatabase embedded) {
+            return embedded.db;
+        }
+        throw new IllegalStateException("the database is not open in this process");
+    }
+
+    @Override
+    public String author() {
+        return "";
+    }
+
+    @Override
+    public Accounts accounts() {
+        return new EmbeddedAccounts(db.principals(), Clocks.calendar());
+    }
+
+    @Override
+    public long expiryAfter(Duration lifetime) {
+        return db.expiryAfter(lifetime);
+    }
+
+    @Override
+    public List<IndexInfo> indexes() throws IOException {
+        beforeReading.run();
+        return db.indexes();
+    }
+
+    @Override
+    public ErasedValue erase(
+            TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
+            throws IOException {
+        Commit commit = db.erase(table, key, sequence, reason, author);
+        db.awaitErased(commit);
+        return new ErasedValue(commit, db.copiesOf(sequence), List.of(), null);
+    }
+
+    @Override
+    public long eraseDue() throws IOException {
+        return db.retention().eraseDue();
+    }
+
+    @Override
+    public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
+        beforeReading.run();
+        db.erasures(pendingOnly, visitor);
+    }
+
+    @Override
+    public long height() {
+        return db.snapshot().height();
+    }
+
+    @Override
+    public void requireWhole() throws IOException {
+        db.engine().requireWhole();
+    }
+
+    @Override
+    public void refresh() throws IOException {
+        db.refresh();
+    }
+
+    @Override
+    public List<DutyStatus> duties() {
+        return db.duties();
+    }
+
+    @Override
+    public DatabaseStatistics statistics() throws IOException {
+        Stats stats = db.stats();
+        return new DatabaseStatistics(stats, LastSignature.micros(stats), db.writer());
+    }
+
+    @Override
+    public LocalProofs proofs() {
+        return new LocalProofs(db, true);
+    }
+
+    @Override
+    public Maintenance maintenance() {
+        return this;
+    }
+
+    @Override
+    public @Nullable Receipt coveredReceipt(EntryKey entry) throws IOException {
+        return proofs().isCovered(entry) ? db.receipt(entry.sequence()) : null;
+    }
+
+    /** The receipt of an entry under the {@link #endorsed} checkpoint. */
+    public Receipt endorsedReceipt(Path directory, EntryKey entry, Wanted wanted) throws IOException {
+        return db.receipt(
+                entry.sequence(),
+                endorsed(directory, db.blockOf(entry.sequence()).height(), wanted));
+    }
+
+    /**
+     * A checkpoint that covers a block, with what a server's anchors have left in the data directory.
+     *
+     * @param directory that of this database, which may be a shard in a member's
+     */
+    public Checkpoint endorsed(Path directory, long height, Wanted wanted) throws IOException {
+        Path parent = directory.toAbsolutePath().normalize().getParent();
+        boolean shard =
+                parent != null && parent.endsWith("shards") && !Files.exists(directory.resolve(AnchorFiles.DIRECTORY));
+        AnchorFiles files = AnchorFiles.of(
+                shard ? directory.resolve("../..") : directory,
+                Objects.requireNonNull(db.engine().ledgerId()));
+        Checkpoint found = EndorsedNotes.covering(files.newest(), height, wanted);
+        if (found == null) {
+            throw new StoreException(ErrorCode.CONFLICT, EndorsedNotes.missing(height, wanted));
+        }
+        return found;
+    }
+
+    /** An evidence file, with what a server's anchors have left in the data directory. */
+    public byte[] evidence(Path directory, EvidenceSelection selection, boolean complete) throws IOException {
+        SingleShardGuard.refuse(db, "make an evidence file");
+        if (tables().stream().noneMatch(table -> table.name().equals(selection.table()))) {
+            throw new StoreException(ErrorCode.NOT_FOUND, "there is no table '" + selection.table() + "'");
+        }
+        if (complete && db.provedTables().isProved(selection.table())) {
+            db.provedTables().build(selection.table(), (done, total) -> {});
+        }
+        Checkpoint head = db.checkpoint();
+        EvidencePage page = EvidencePage.current();
+        byte[] part = new EvidenceWriter(
+                        this,
+                        EvidenceWriter.Cosigners.NONE,
+                        selection,
+                        EvidenceRights.EVERYTHING,
+                        EvidenceWriter.BYTES_MAX)
+                .write(
+                        head,
+                        AnchorFiles.of(directory, head.origin().ledgerId()).newest(),
+                        page.hash(),
+                        db.snapshot().timeMicros(),
+                        complete);
+        return page.around(List.of(part));
+    }
+
+    @Override
+    public void buildProofs(TableName table, CopyProgress progress) throws IOException {
+        db.provedTables().build(table, progress);
+    }
+
+    @Override
+    public KeyRotation rotateKey(boolean lost) throws IOException {
+        return lost ? db.replaceLostKey() : db.rotateKey();
+    }
+
+    @Override
+    public BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException {
+        SingleShardGuard.refuse(db, "back up all shards");
+        return db.backup(directory, how, progress);
+    }
+}

@@ -1,0 +1,96 @@
+package io.blockdb.cli.backend;
+
+import io.blockdb.cli.output.ErrorOutput;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.NoDatabaseException;
+import io.blockdb.db.Options;
+import io.blockdb.db.VerifyProgress;
+import io.blockdb.db.VerifyReport;
+import io.blockdb.db.VerifyScope;
+import io.blockdb.text.Text;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * Opens the directory for one command and closes it again. Nothing is signed unless the command asks for it, because
+ * signing would make a command take a third longer (docs/decisions/signing.md).
+ */
+public final class OneShotDatabaseProvider implements DatabaseProvider {
+    /** How much of a long write a power failure may lose while the write is not yet reported as done. */
+    private static final long LOADING_SYNC_MILLIS = 1000;
+
+    private final Path directory;
+    private final Options options;
+    private final ErrorOutput messages;
+    private boolean shardNoted;
+
+    public OneShotDatabaseProvider(Path directory, Options options, ErrorOutput messages) {
+        this.directory = directory;
+        this.options = options.withCheckpointIntervalMillis(0).withCheckpointAtClose(false);
+        this.messages = messages;
+    }
+
+    @Override
+    public Path directory() {
+        return directory;
+    }
+
+    @Override
+    public <T> T reading(Work<T> work) throws IOException {
+        return with(readOnly(), work);
+    }
+
+    @Override
+    public <T> T writing(Work<T> work) throws IOException {
+        return with(options, work);
+    }
+
+    @Override
+    public <T> T signing(Work<T> work) throws IOException {
+        return with(options.withCreateIfMissing(false), work);
+    }
+
+    @Override
+    public <T> T loading(Work<T> work) throws IOException {
+        long interval = Math.max(options.walSyncIntervalMillis(), LOADING_SYNC_MILLIS);
+        return with(options.withWalSyncIntervalMillis(interval), work);
+    }
+
+    @Override
+    public DatabaseStatistics stats() throws IOException {
+        try {
+            return reading(Database::statistics);
+        } catch (NoDatabaseException e) {
+            return writing(Database::statistics);
+        }
+    }
+
+    @Override
+    public VerifyReport verify(VerifyScope scope, VerifyProgress progress) throws IOException {
+        return BlockDb.verify(directory, readOnly(), scope, progress);
+    }
+
+    private Options readOnly() {
+        return options.withReadOnly(true).withCreateIfMissing(false);
+    }
+
+    private <T> T with(Options how, Work<T> work) throws IOException {
+        try (BlockDb db = BlockDb.open(directory, how)) {
+            reportRecovery(db, messages);
+            return work.with(
+                    new EmbeddedDatabase(db, () -> shardNoted = shardNoted || SingleShardGuard.note(db, messages)));
+        }
+    }
+
+    /** Prints what had to be recovered when the database was opened, and whether it is only one shard. */
+    public static void report(BlockDb db, ErrorOutput messages) throws IOException {
+        reportRecovery(db, messages);
+        SingleShardGuard.note(db, messages);
+    }
+
+    private static void reportRecovery(BlockDb db, ErrorOutput messages) {
+        for (String note : db.recoveryNotes()) {
+            messages.line("Recovery: " + Text.printable(note));
+        }
+    }
+}

@@ -1,0 +1,13 @@
+package io.blockdb.cli.backend;
+
+import io.blockdb.db.ShardReport;
+import io.blockdb.db.VerifyReport;
+import java.util.List;
+
+/**
+ * The result of verifying a database.
+ *
+ * @param total the result for all of it
+ * @param shards the result for each shard; empty for one ledger
+ */
+public record Verification(VerifyReport total, List<ShardReport> shards) {}

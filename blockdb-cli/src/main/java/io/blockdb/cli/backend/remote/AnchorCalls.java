@@ -1,0 +1,71 @@
+package io.blockdb.cli.backend.remote;
+
+import io.blockdb.anchors.AnchorAcceptance;
+import io.blockdb.anchors.AnchoredCheckpoint;
+import io.blockdb.base.LedgerId;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ApiRequest;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+
+/** The calls of an audit. They check the form of an answer, and prove nothing. */
+public final class AnchorCalls {
+    private AnchorCalls() {}
+
+    /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
+    public static ApiCall<List<Checkpoint>> heads() {
+        return ApiRequest.get("/api/v1/ledger/checkpoints")
+                .slow()
+                .reading(all -> all.objects("checkpoints", each -> Checkpoint.parse(each.text("checkpoint"))));
+    }
+
+    /** The sequence of the first entry of a block. */
+    public static ApiCall<Long> firstSequence(LedgerId ledger, long height) {
+        return ApiRequest.get("/api/v1/ledger/blocks")
+                .with("from", height)
+                .with("limit", 1)
+                .reading(all -> all.objects("blocks", each -> each.number("first_sequence")).stream()
+                        .findFirst()
+                        .orElseThrow(() -> new MalformedException("it lacks block " + height)))
+                .in(ledger);
+    }
+
+    /** The newest checkpoint of each anchor. */
+    public static ApiCall<List<AnchoredCheckpoint>> newest(LedgerId ledger) {
+        return records(ledger, "newest", Long.MAX_VALUE);
+    }
+
+    /** A page of the time stamps of more than {@code after} blocks. */
+    public static ApiCall<List<AnchoredCheckpoint>> stamps(LedgerId ledger, long after) {
+        return records(ledger, "stamps", after);
+    }
+
+    private static ApiCall<List<AnchoredCheckpoint>> records(LedgerId ledger, String field, long after) {
+        return ApiRequest.get("/api/v1/ledger/anchors")
+                .with("after", after)
+                .reading(all -> all.objects(field, AnchorCalls::anchored))
+                .in(ledger);
+    }
+
+    private static AnchoredCheckpoint anchored(ResponseFields fields) throws IOException, MalformedException {
+        return new AnchoredCheckpoint(
+                Checkpoint.parse(fields.text("checkpoint")), fields.objects("accepted_by", AnchorCalls::acceptance));
+    }
+
+    private static AnchorAcceptance acceptance(ResponseFields fields) throws IOException, MalformedException {
+        try {
+            return new AnchorAcceptance(
+                    AnchorAcceptance.Kind.valueOf(fields.text("kind").toUpperCase(Locale.ROOT)),
+                    fields.text("anchor"),
+                    fields.text("address_hash"),
+                    fields.number("time"),
+                    fields.text("evidence"));
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException("an anchor has an unknown kind or an invalid field");
+        }
+    }
+}

@@ -1,0 +1,345 @@
+package io.blockdb.cli.backend.remote;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.DiffCalls;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.PagedQuery;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.ErasedException;
+import io.blockdb.db.Hits;
+import io.blockdb.db.Hold;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Query;
+import io.blockdb.db.Revision;
+import io.blockdb.db.TableRules;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
+import io.blockdb.service.Cut;
+import io.blockdb.service.DiffResult;
+import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Moment;
+import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.StoreScan;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A database on a server at one moment. For the present, the first listing fixes the moment. So a lone get or history
+ * takes one request.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class RemoteMoment implements Moment {
+    private static final int FIRST_PAGE = 100;
+
+    /** Each revision may have a value of 4 MiB. */
+    private static final int HISTORY_PAGE = 50;
+
+    private final RemoteStore store;
+    private final @Nullable LedgerId ledger;
+
+    /** Null until the moment is fixed. */
+    private @Nullable Cut cut;
+
+    /** What was asked for. A list of changes fixes its time too. */
+    private ReadPoint point;
+
+    private RemoteMoment(RemoteStore store, @Nullable LedgerId ledger, ReadPoint point) {
+        this.store = store;
+        this.ledger = ledger;
+        this.cut = point.cut();
+        this.point = point;
+    }
+
+    static RemoteMoment of(RemoteStore store, @Nullable LedgerId ledger, ReadPoint at) throws IOException {
+        Cut cut = at.cut();
+        Long micros = at.micros();
+        RemoteMoment moment = new RemoteMoment(store, ledger, at);
+        if (cut == null && micros != null) {
+            moment.cut = moment.execute(EntryCalls.tables(TimeText.of(micros), false))
+                    .cut();
+        } else if (cut != null && cut.hasShards()) {
+            EntryCalls.Tables unused = moment.listTables(false);
+        }
+        return moment;
+    }
+
+    private <T> T execute(ApiCall<T> call) throws IOException {
+        try {
+            return store.execute(call.in(ledger));
+        } catch (CallException e) {
+            if (e.code() == ErrorCode.NOT_FOUND && !isAbsentKey(e)) {
+                throw new NoSuchMomentException(new IllegalArgumentException(e.getMessage(), e));
+            }
+            throw e;
+        }
+    }
+
+    /** Only its message tells an absent key from an absent moment. */
+    private boolean isAbsentKey(CallException failure) {
+        return failure.code() == ErrorCode.NOT_FOUND
+                && (String.valueOf(failure.getMessage()).startsWith("Key ")
+                        || !failure.request().path().matches(".*([?&]at=|/(diff|activity)\\?).*"));
+    }
+
+    /** The moment of a table. System tables are those of the first ledger. */
+    private @Nullable Object at(TableName table) {
+        Cut heights = cutOf(table);
+        return heights != null && point.sinceExpired() ? point.dated(heights, point.micros()) : heights;
+    }
+
+    private @Nullable Cut cutOf(TableName table) {
+        return cut != null && table.isSystem() ? new Cut(List.of(cut.height(0))) : cut;
+    }
+
+    private void fix(@Nullable Cut read) {
+        cut = cut == null ? read : cut;
+    }
+
+    private EntryCalls.Tables listTables(boolean sizes) throws IOException {
+        EntryCalls.Tables tables = execute(EntryCalls.tables(cut, sizes));
+        fix(tables.cut());
+        return tables;
+    }
+
+    @Override
+    public Cut cut() throws IOException {
+        Cut known = cut == null ? listTables(false).cut() : cut;
+        return known == null ? new Cut(List.of(-1L)) : known;
+    }
+
+    @Override
+    public long entries() throws IOException {
+        return listTables(false).entries();
+    }
+
+    @Override
+    public List<Table> tables(boolean sizes) throws IOException {
+        return listTables(sizes).tables();
+    }
+
+    @Override
+    public TableRules rules() throws IOException {
+        return listTables(false).rules();
+    }
+
+    @Override
+    public List<Hold> holds() throws IOException {
+        return execute(AdminCalls.holds(cut));
+    }
+
+    @Override
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
+        try {
+            return execute(EntryCalls.get(table, key, at(table), detail));
+        } catch (CallException e) {
+            if (isAbsentKey(e)) {
+                return null;
+            }
+            throw e;
+        } catch (ErasedException erased) {
+            return RemoteTx.erased(erased, () -> scan(StoreScan.of(table, only(key), detail)));
+        }
+    }
+
+    static KeyRange only(byte[] key) {
+        return through(key, key);
+    }
+
+    private static KeyRange through(byte[] first, byte[] last) {
+        return KeyRange.between(first, Arrays.copyOf(last, last.length + 1));
+    }
+
+    /** Lists the keys from the first to the last. After many other keys, it begins a new listing at the next one. */
+    @Override
+    public void getAll(TableName table, List<byte[]> keys, ObjIntConsumer<@Nullable Revision> found)
+            throws IOException {
+        for (int done = 0; done < keys.size(); ) {
+            ScanCursor entries =
+                    scan(StoreScan.of(table, through(keys.get(done), keys.get(keys.size() - 1)), EntryDetail.VALUE));
+            for (int others = 0; done < keys.size() && others < FIRST_PAGE; others++) {
+                Revision listed = entries.next() ? entries.entry().revision() : null;
+                while (done < keys.size()) {
+                    int order = listed == null ? -1 : Arrays.compareUnsigned(keys.get(done), listed.key());
+                    if (order > 0) {
+                        break;
+                    }
+                    found.accept(order == 0 ? listed : null, done++);
+                    others = 0;
+                }
+            }
+        }
+    }
+
+    /** Asks for a page of a length, or for one of the usual length if the server refuses so long a page. */
+    private PagedQuery.Page page(Function<@Nullable Integer, ApiCall<PagedQuery.Page>> call, int length)
+            throws IOException {
+        PagedQuery.Page page;
+        try {
+            page = execute(call.apply(Math.min(length, PagedQuery.PAGE_MAX)));
+        } catch (IllegalArgumentException e) {
+            page = execute(call.apply(null));
+        }
+        fix(page.cut());
+        return page;
+    }
+
+    @Override
+    public ScanCursor scan(StoreScan scan) {
+        PagedQuery listing = PagedQuery.scan(scan.table(), scan.range(), scan.reverse(), scan.expired());
+        return new PagedEntries(cursor -> page(
+                limit -> listing.page(scan.detail(), at(scan.table()), cursor, limit),
+                cursor == null ? Math.max(1, Math.min(scan.expected(), FIRST_PAGE)) : PagedQuery.PAGE_MAX));
+    }
+
+    @Override
+    public long count(TableName table, KeyRange range, Runnable goingOn) throws IOException {
+        long count = 0;
+        String cursor = null;
+        do {
+            goingOn.run();
+            PagedQuery.Page part =
+                    execute(PagedQuery.scan(table, range, false, false).count(at(table), cursor));
+            fix(part.cut());
+            count += part.count();
+            cursor = part.cursor();
+        } while (cursor != null);
+        return count;
+    }
+
+    /** A position is the number of entries or groups to leave out, a space, and the cursor of their page. */
+    @Override
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
+        goingOn.run();
+        PagedQuery listing = PagedQuery.find(query);
+        if (query.isCounting() && !query.isGrouped()) {
+            return matches(execute(listing.count(at(query.table()), null)), List.of(), List.of());
+        }
+        byte[] after = query.after();
+        String[] position = (after == null ? "0 " : new String(after, StandardCharsets.UTF_8)).split(" ", 2);
+        int seen = Integer.parseInt(position[0]);
+        String cursor = position[position.length - 1];
+        PagedQuery.Page page = page(
+                limit -> listing.page(detail, at(query.table()), cursor.isEmpty() ? null : cursor, limit),
+                seen + query.limit());
+        List<SearchResultPage.Hit> hits = new ArrayList<>();
+        for (int i = seen; i < page.entries().size(); i++) {
+            Entry entry = page.entries().get(i);
+            Revision revision = entry.revision();
+            hits.add(new SearchResultPage.Hit(
+                    revision.key(), revision.sequence(), position(i + 1, cursor), () -> entry));
+        }
+        List<Hits.Group> groups = new ArrayList<>();
+        for (int i = seen; i < page.groups().size(); i++) {
+            Hits.Group group = page.groups().get(i);
+            groups.add(new Hits.Group(group.count(), group.values(), position(i + 1, cursor), group.currencies()));
+        }
+        return matches(page, hits, groups);
+    }
+
+    private static SearchResultPage matches(
+            PagedQuery.Page page, List<SearchResultPage.Hit> hits, List<Hits.Group> groups) {
+        String next = page.cursor();
+        return new SearchResultPage(
+                hits,
+                next == null ? null : position(0, next),
+                hits.isEmpty() ? page.count() : hits.size(),
+                page.examined(),
+                page.index(),
+                page.gaps(),
+                groups);
+    }
+
+    private static byte[] position(int seen, String cursor) {
+        return (seen + " " + cursor).getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** A server lists a history from its beginning, and as it is now. */
+    @Override
+    public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
+        Cut fixed = cut;
+        boolean spread = fixed != null && fixed.hasShards() && !table.isSystem();
+        long lastSequence = spread ? sequenceOf(table, key) : Long.MAX_VALUE;
+        long lastHeight = fixed == null || spread ? Long.MAX_VALUE : fixed.height(0);
+        ScanCursor all =
+                new PagedEntries(cursor -> page(limit -> EntryCalls.history(table, key, cursor, limit), HISTORY_PAGE));
+        List<Entry> revisions = new ArrayList<>();
+        long bytes = 0;
+        try {
+            while (all.next()
+                    && all.sequence() <= lastSequence
+                    && all.entry().requirePlace().height() <= lastHeight) {
+                if (revisions.size() == countMax || (bytes >= bytesMax && !revisions.isEmpty())) {
+                    return new History(revisions, all.sequence());
+                }
+                if (all.sequence() >= from) {
+                    byte[] value = all.entry().revision().value();
+                    bytes += value == null ? 0 : value.length;
+                    revisions.add(all.entry());
+                }
+            }
+        } catch (CallException e) {
+            if (!isAbsentKey(e)) {
+                throw e;
+            }
+        }
+        return new History(revisions, -1);
+    }
+
+    /**
+     * The sequence of a key at the cut, or -1 if it is absent there. Heights do not tell: a transaction that is inside
+     * the cut may write the key in a later block.
+     */
+    private long sequenceOf(TableName table, byte[] key) throws IOException {
+        ScanCursor found = scan(new StoreScan(table, only(key), EntryDetail.KEY, false, true, 1));
+        return found.next() ? found.sequence() : -1;
+    }
+
+    /** The server decides which names the caller may know. */
+    @Override
+    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
+        Cut heights = cutOf(query.table());
+        Long time = point.isPresent()
+                ? Long.valueOf(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()))
+                : point.micros();
+        ReadPoint end = heights == null ? point : point.dated(heights, time);
+        DiffResult result;
+        try {
+            result = execute(DiffCalls.page(from, end, query, false));
+        } catch (IllegalArgumentException e) {
+            result = execute(DiffCalls.page(from, end, query, true));
+        }
+        fix(result.to().cut());
+        point = result.to().in(point);
+        return result;
+    }
+
+    @Override
+    public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
+        ReadPoint end = !request.to().isPresent() ? request.to() : cut == null ? point : point.cut(cut);
+        try {
+            return execute(DiffCalls.activity(request, end, false));
+        } catch (IllegalArgumentException e) {
+            return execute(DiffCalls.activity(request, end, true));
+        }
+    }
+}

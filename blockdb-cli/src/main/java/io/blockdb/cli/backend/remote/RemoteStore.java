@@ -1,0 +1,187 @@
+package io.blockdb.cli.backend.remote;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ApiConnection;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.CancellableOperation;
+import io.blockdb.client.wire.IdempotentWriter;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.client.wire.TxCalls;
+import io.blockdb.client.wire.Write;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Condition;
+import io.blockdb.db.DueCount;
+import io.blockdb.db.Operation;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Store;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
+import io.blockdb.service.WriteResult;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A database behind a server. It reports refusals with the engine's own exceptions. The server decides who the author
+ * of a write is, and what a transaction is called.
+ *
+ * <p>Threading: any thread. Reads wait for the server in the thread that calls them.
+ */
+public final class RemoteStore implements Store {
+    private final ApiConnection connection;
+    private final @Nullable LedgerId ledger;
+    private final IdempotentWriter writer = new IdempotentWriter();
+
+    /** For each ledger, the newest write that was answered, and the newest one that spans shards. */
+    private final Map<String, WriteResult> written = new ConcurrentHashMap<>();
+
+    /** @param ledger the only ledger to read, or null for the whole database */
+    public RemoteStore(ApiConnection connection, @Nullable LedgerId ledger) {
+        this.connection = connection;
+        this.ledger = ledger;
+    }
+
+    /** Sends a call, and waits for its result. */
+    public <T> T execute(ApiCall<T> call) throws IOException {
+        try {
+            return Task.await(newOperation().send(call));
+        } catch (CallException e) {
+            throw RefusalTranslator.of(e);
+        }
+    }
+
+    CancellableOperation newOperation() {
+        return new CancellableOperation(connection);
+    }
+
+    /** A write that fails as one of the engine does. */
+    static <T> CompletableFuture<T> refusing(CompletableFuture<T> write) {
+        return write.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                Task.cause(failure) instanceof CallException refusal ? RefusalTranslator.ofWrite(refusal) : failure));
+    }
+
+    /** A condition must be on a key that the batch writes. */
+    @Override
+    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers) {
+        return Task.start(() -> {
+            List<Write> writes = writes(batch);
+            byte[] id = batch.requestId();
+            String key = id == null ? null : new String(id, StandardCharsets.US_ASCII);
+            return refusing(writer.send(
+                            newOperation(),
+                            IdempotentWriter.call(writes, onBehalfOf(batch.author()), false),
+                            writes,
+                            key))
+                    .thenApplyAsync(this::wrote, answers);
+        });
+    }
+
+    WriteResult wrote(WriteResult result) {
+        written.merge(
+                result.ledger() + (result.transaction() != null),
+                result,
+                (known, next) -> known.commit().height() > next.commit().height() ? known : next);
+        return result;
+    }
+
+    Collection<WriteResult> ownWrites() {
+        return written.values();
+    }
+
+    /** What a server takes of an author. */
+    static Author onBehalfOf(String author) {
+        return Author.parse(author).through("");
+    }
+
+    /** The operations of a batch with their conditions, as they are sent. */
+    public static List<Write> writes(WriteBatch batch) {
+        Map<List<Object>, Long> expected = new HashMap<>();
+        for (Condition condition : batch.conditions()) {
+            byte[] key = condition instanceof Condition.OfKey ofKey ? ofKey.key() : new byte[0];
+            long sequence = condition instanceof Condition.Unchanged unchanged ? unchanged.sequence() : Write.ABSENT;
+            if (expected.put(List.of(condition.table(), ByteBuffer.wrap(key)), sequence) != null) {
+                throw new IllegalArgumentException("a server takes one condition for each key");
+            }
+        }
+        List<Write> writes = new ArrayList<>();
+        for (Operation operation : batch.operations()) {
+            if (operation instanceof Operation.Put put) {
+                Long sequence = expected.remove(List.of(put.table(), ByteBuffer.wrap(put.key())));
+                writes.add(new Write(put.table(), put.key(), put.value(), 0, put.expiresAt(), sequence));
+            } else if (operation instanceof Operation.Delete delete) {
+                Long sequence = expected.remove(List.of(delete.table(), ByteBuffer.wrap(delete.key())));
+                writes.add(new Write(delete.table(), delete.key(), null, 0, 0, sequence));
+            }
+        }
+        if (writes.isEmpty() || !expected.isEmpty()) {
+            throw new IllegalArgumentException(
+                    writes.isEmpty()
+                            ? "the batch is empty"
+                            : "a server takes conditions only on keys that are written");
+        }
+        return writes;
+    }
+
+    /** Every read is linearizable. The first read finds out whether there is a block of a height. */
+    @Override
+    public CompletableFuture<Moment> read(ReadPoint at) {
+        try {
+            return CompletableFuture.completedFuture(RemoteMoment.of(this, ledger, at));
+        } catch (IOException | RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Tx> begin(Tx.Options options) {
+        return refusing(newOperation()
+                .send(TxCalls.begin(options.readOnly(), null, onBehalfOf(options.author()))
+                        .map(calls -> new RemoteTx(this, calls))));
+    }
+
+    @Override
+    public long expiryAfter(Duration lifetime) throws IOException {
+        return execute(Health.call()).time() + lifetime.toNanos() / 1_000;
+    }
+
+    @Override
+    public Commit define(List<Operation> definitions, String author) throws IOException {
+        Operation first = definitions.get(0);
+        ApiCall<ResponseFields> call;
+        if (first instanceof Operation.CreateIndex index) {
+            call = AdminCalls.createIndex(index.table().toString(), index.name(), index.fields(), index.unique());
+        } else if (first instanceof Operation.DeleteIndex index) {
+            call = AdminCalls.deleteIndex(index.table().toString(), index.name());
+        } else if (first instanceof Operation.PlaceHold hold) {
+            call = AdminCalls.placeHold(hold);
+        } else if (first instanceof Operation.ReleaseHold hold) {
+            call = AdminCalls.releaseHold(hold);
+        } else if (first instanceof Operation.SetImplicitTables set) {
+            call = AdminCalls.setImplicitTables(set.allowed());
+        } else {
+            call = AdminCalls.defineTable(definitions);
+        }
+        return execute(call.map(AdminCalls::commit));
+    }
+
+    @Override
+    public DueCount countDue(TableName table, Duration period) throws IOException {
+        return execute(AdminCalls.countDue(table, period));
+    }
+}

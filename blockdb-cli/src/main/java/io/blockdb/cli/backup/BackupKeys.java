@@ -1,0 +1,109 @@
+package io.blockdb.cli.backup;
+
+import io.blockdb.cli.check.TrustedKeys;
+import io.blockdb.db.BackupEncryption;
+import io.blockdb.db.RestoreReport;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that say whose signatures prove a backup, and what decrypts it. */
+final class BackupKeys {
+    @Option(
+            names = "--key",
+            paramLabel = "VKEY[,VKEY...]",
+            description = "Verifier key of a signer of the checkpoint, with its retired keys after commas. Give it"
+                    + " once for each signer.")
+    private List<String> signers = List.of();
+
+    @Option(
+            names = "--threshold",
+            paramLabel = "K",
+            description = "How many of the signers must have signed; default: 1.")
+    private @Nullable Integer threshold;
+
+    @Option(
+            names = "--backup-key",
+            paramLabel = "FILE",
+            description = "The key file of an encrypted continuous backup.")
+    private @Nullable Path keyFile;
+
+    boolean hasKeyFile() {
+        return keyFile != null;
+    }
+
+    BackupEncryption encryption() throws IOException {
+        if (keyFile != null && Files.exists(keyFile) && !Files.isRegularFile(keyFile) && !Files.isDirectory(keyFile)) {
+            try (InputStream pipe = Files.newInputStream(keyFile)) {
+                return BackupEncryption.read(keyFile, pipe);
+            }
+        }
+        return keyFile == null ? BackupEncryption.NONE : BackupEncryption.read(keyFile);
+    }
+
+    private int threshold() {
+        if (threshold != null && signers.isEmpty()) {
+            throw new UsageException("--threshold needs --key: it says how many of those signers must have signed");
+        }
+        return threshold == null ? 1 : threshold;
+    }
+
+    /** The verifier of a backup with one ledger, or null if no key was given. */
+    @Nullable
+    CheckpointVerifier verifier() {
+        int needed = threshold();
+        return signers.isEmpty() ? null : TrustedKeys.verifier(signers, needed);
+    }
+
+    /** A verifier for each ledger that the signers belong to. */
+    List<CheckpointVerifier> verifiers() {
+        int needed = threshold();
+        return signers.stream()
+                .collect(Collectors.groupingBy(
+                        signer -> TrustedKeys.verifier(List.of(signer), 1).origin()))
+                .values()
+                .stream()
+                .map(ofLedger -> TrustedKeys.verifier(ofLedger, needed))
+                .toList();
+    }
+
+    /** What the signatures have not proved. Each note comes once, and names its shards unless it is about all. */
+    static List<String> notes(List<RestoreReport> reports) {
+        Map<String, List<Integer>> found = new LinkedHashMap<>();
+        for (int shard = 0; shard < reports.size(); shard++) {
+            for (String note : notes(reports.get(shard))) {
+                found.computeIfAbsent(note, unused -> new ArrayList<>()).add(shard);
+            }
+        }
+        List<String> notes = new ArrayList<>();
+        found.forEach(
+                (note, shards) -> notes.add(shards.size() == reports.size() ? note : "shards " + shards + ": " + note));
+        return notes;
+    }
+
+    private static List<String> notes(RestoreReport report) {
+        List<String> notes = new ArrayList<>();
+        if (report.checkpointSize() == 0) {
+            notes.add("the backup has no checkpoint, so no signature was checked");
+        } else if (!report.trusted()) {
+            notes.add("the signature was checked with the keys that the backup itself lists; use --key to check it"
+                    + " with a key that you trust");
+        }
+        if (report.checkpointSize() > 0 && report.checkpointSize() < report.blocks()) {
+            notes.add("the newest %s are not covered by the checkpoint"
+                    .formatted(CountFormat.format(report.blocks() - report.checkpointSize(), "block")));
+        }
+        return notes;
+    }
+}

@@ -1,0 +1,359 @@
+package io.blockdb.cli.backup;
+
+import io.blockdb.base.TimeText;
+import io.blockdb.cli.options.AtOption;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.ProgressBar;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.db.BucketReport;
+import io.blockdb.db.ContinuousBackup;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.MemberFiles;
+import io.blockdb.db.NoDatabaseException;
+import io.blockdb.db.Restore;
+import io.blockdb.db.RestoreReport;
+import io.blockdb.db.RestoreRequest;
+import io.blockdb.db.RestoreResult;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code restore}: makes a database from a backup, which is checked first. */
+@Command(
+        name = "restore",
+        description = "Make a database from a backup, after checking it.",
+        footer = {
+            "",
+            "The new database is created in the directory of --data-dir, which must be empty or not exist. Every",
+            "block, the hash chain and the digest of every value are checked, and the root is compared with the",
+            "signed checkpoint of the backup. --key must have signed every block. Without it, the keys that the",
+            "backup itself lists count: this finds damage, but not a backup that was forged as a whole. The index",
+            "is rebuilt.",
+            "",
+            "If the backup has no private key (see --with-keys of 'backup'), the new database can be read and",
+            "written, but signs nothing until you give it the key, or add a new one with 'key rotate --lost'.",
+            "Exit code 1: the backup failed a check, or the directory is not empty.",
+            "",
+            "A backup of a cluster with shards is restored as a whole. With --key, give the keys of every shard.",
+            "",
+            "A continuous backup is named as in [backup] url of the server. With --at the new database is",
+            "read-only, because a write would fork the ledger. Values that were erased later stay erased.",
+            "An interrupted restore continues when you run it again. --salvage and --drop-unsigned list what they",
+            "leave out in LOST.jsonl of the new database.",
+            "",
+            "Examples:",
+            "  blockdb-cli -d ./noon restore s3://books/blockdb --at 2026-06-30T12:00:00Z",
+            "  blockdb-cli -d /var/lib/blockdb restore /mnt/backup/blockdb",
+            "  blockdb-cli -d ./again restore /mnt/backup/blockdb --key \"$(cat blockdb.vkey)\""
+        })
+public final class RestoreCommand extends BaseCommand {
+    private static final List<Column> COLUMNS = List.of(
+            Column.text("directory", ""),
+            Column.text("ledger_id", ""),
+            Column.number("blocks", ""),
+            Column.number("entries", ""),
+            Column.number("values_erased", ""),
+            Column.number("checkpoint_size", ""),
+            Column.flag("trusted_key", ""),
+            Column.flag("with_keys", ""));
+
+    /** What a continuous backup or {@code --drop-unsigned} adds to {@link #COLUMNS}. */
+    private static final List<Column> OF_RESULT = List.of(
+            Column.time("newest_block", ""),
+            Column.flag("read_only", ""),
+            Column.number("later_erasures", ""),
+            Column.number("lost_entries", ""),
+            Column.number("lost_values", ""),
+            Column.number("damaged_objects", ""));
+
+    @Parameters(index = "0", paramLabel = "BACKUP", description = "The directory of the backup, or s3://BUCKET/PREFIX.")
+    private Path backup;
+
+    @Option(
+            names = "--at",
+            paramLabel = "HEIGHT|TIME",
+            converter = AtOption.Converter.class,
+            description = "Restore a continuous backup only up to this block or time. With shards, give a time.")
+    private @Nullable AtOption at;
+
+    @Option(
+            names = "--detached",
+            description = "Make a copy for a trial. Its server contacts no member, bucket, anchor or signer.")
+    private boolean detached;
+
+    @Option(names = "--salvage", description = "Restore what can be proved of a damaged continuous backup.")
+    private boolean salvage;
+
+    @Option(names = "--drop-unsigned", description = "Leave out the newest blocks if --key has not signed them.")
+    private boolean dropUnsigned;
+
+    @Mixin
+    private BackupKeys keys;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        root().requireDirectory("restore", "restore on the machine of the new database, then start the server on it");
+        if (session().shared() != null) {
+            throw new UsageException("the session has a database open: leave the session to restore another one");
+        }
+        BackupLocation place = BackupLocation.of(spec(), backup);
+        Path directory = root().directory();
+        if (place.isContinuous(session())) {
+            restoreContinuous(place, directory, format);
+        } else if (!Files.exists(place.directory())) {
+            throw new NoDatabaseException("there is no backup at " + place.text() + ": the directory does not exist");
+        } else if (keys.hasKeyFile()) {
+            throw new UsageException(
+                    "--backup-key needs a continuous backup, and " + Text.printable(place.text()) + " is none");
+        } else if (salvage) {
+            throw new UsageException("--salvage needs a continuous backup. For a damaged copy, use 'verify --repair'");
+        } else if (at != null) {
+            throw new UsageException("--at needs a continuous backup. To read the past of this one, use --at with"
+                    + " 'get', 'scan' or 'export'");
+        } else if (Restore.hasShards(place.directory(), root().options())) {
+            if (dropUnsigned) {
+                throw new UsageException(
+                        "--drop-unsigned cannot shorten a copy with shards, because that could split a transaction");
+            }
+            List<RestoreReport> reports;
+            try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
+                reports = Restore.restoreShards(
+                        place.directory(), directory, root().options(), keys.verifiers(), progress(bar));
+            }
+            print(reports, directory, format, null);
+        } else {
+            restoreOne(place.directory(), directory, format);
+        }
+        if (detached) {
+            MemberFiles.detach(directory);
+        }
+        return ExitCode.DONE;
+    }
+
+    private static CopyProgress progress(ProgressBar bar) {
+        return (done, total) -> bar.showWithTimeLeft(done, total, Sizes.format(done));
+    }
+
+    private interface Work<T> {
+        T run(ProgressBar bar) throws IOException;
+    }
+
+    /** Shows progress, and says after a failure what is left behind. */
+    private <T> T restore(Path directory, Work<T> work) throws IOException {
+        try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
+            return work.run(bar);
+        } catch (IOException e) {
+            UnfinishedCopy.report(e, directory.resolve("RESTORING"), messages());
+            throw e;
+        }
+    }
+
+    private void restoreOne(Path from, Path directory, OutputFormat format) throws IOException {
+        CheckpointVerifier trusted = keys.verifier();
+        if (mode() == RestoreRequest.Mode.DROP_UNSIGNED && trusted != null) {
+            RestoreResult result = restore(
+                    directory, bar -> Restore.restoreSigned(from, directory, root().options(), trusted, progress(bar)));
+            print(result.report().ledgers(), directory, format, result);
+            printNotes(result, directory);
+        } else {
+            RestoreReport report = restore(
+                    directory, bar -> Restore.restore(from, directory, root().options(), trusted, progress(bar)));
+            print(List.of(report), directory, format, null);
+        }
+    }
+
+    private void restoreContinuous(BackupLocation place, Path directory, OutputFormat format) throws IOException {
+        AtOption until = at;
+        if (until != null && until.cut() != null) {
+            throw new UsageException("--at: a restore takes no cut; give a time");
+        }
+        if (place.overlaps(directory)) {
+            throw new UsageException("the restored database needs its own directory, outside the backup");
+        }
+        RestoreRequest request = new RestoreRequest(
+                keys.verifiers(),
+                until == null || until.isTime() ? null : until.moment(),
+                until != null && until.isTime() ? until.moment() : null,
+                mode());
+        RestoreResult result = restore(
+                directory,
+                bar -> ContinuousBackup.restore(
+                        place.bucket(session()),
+                        keys.encryption(),
+                        directory,
+                        root().options(),
+                        request,
+                        BackupLocation.progress(bar),
+                        messages()::note));
+        print(result.report().ledgers(), directory, format, result);
+        printNotes(result, directory);
+        if (result.isReadOnly() || result.report().unfinished()) {
+            messages().note("a server on this directory cannot continue the backup: give it another backup.url");
+        }
+    }
+
+    private RestoreRequest.Mode mode() {
+        if (dropUnsigned && keys.verifiers().isEmpty()) {
+            throw new UsageException("--drop-unsigned needs --key: it says whose signatures count");
+        }
+        return salvage
+                ? RestoreRequest.Mode.SALVAGE
+                : dropUnsigned ? RestoreRequest.Mode.DROP_UNSIGNED : RestoreRequest.Mode.STRICT;
+    }
+
+    private void printNotes(RestoreResult result, Path directory) {
+        BucketReport report = result.report();
+        if (result.lostValues() > 0) {
+            messages()
+                    .note(
+                            "a read of a lost value answers 'erased', with the reason 'lost'. If passwords or tokens are among them, set new ones with 'auth'");
+        }
+        if (report.laterErasures() > 0) {
+            messages()
+                    .note("values that were erased later stay erased: new blocks at the end repeat "
+                            + CountFormat.format(report.laterErasures(), "erasure"));
+        }
+        String newest = "the newest restored block is of " + TimeText.of(report.time());
+        if (result.isReadOnly()) {
+            messages()
+                    .note(newest
+                            + (report.blocksLeftOut() > 0
+                                    ? ", and the backup has "
+                                            + CountFormat.format(report.blocksLeftOut(), "later block")
+                                    : ", and new blocks record the lost values")
+                            + ". So the database is read-only. To write to it, which forks the ledger, delete "
+                            + Text.printable(directory.resolve("PAST").toString()));
+        } else {
+            messages()
+                    .note(newest + ". If the original wrote later ones, a write here forks the ledger: their"
+                            + " receipts, anchors and witnesses will contradict it. "
+                            + (detached ? "Use this copy only for trials" : "Make sure that the original has stopped"));
+        }
+        if (report.unfinished()) {
+            messages()
+                    .note(
+                            "the backup has blocks after its newest restore point. If no server is writing them now, --salvage takes or lists them");
+        }
+    }
+
+    /** @param result null for a copy without {@code --drop-unsigned} */
+    private void print(List<RestoreReport> reports, Path directory, OutputFormat format, @Nullable RestoreResult result)
+            throws IOException {
+        IntFunction<Path> places = shard -> shard == 0 ? directory : directory.resolve("shards/" + shard);
+        if (format == OutputFormat.JSON) {
+            printJson(reports, places, result);
+        } else {
+            for (int shard = 0; shard < reports.size(); shard++) {
+                print(reports.get(shard), places.apply(shard));
+            }
+            if (result != null && result.lostEntries() + result.lostValues() + result.damagedObjects() > 0) {
+                out().line("Left out %s, lost %s, and found %s. %s lists them"
+                        .formatted(
+                                CountFormat.format(result.lostEntries(), "entry"),
+                                CountFormat.format(result.lostValues(), "value"),
+                                CountFormat.format(result.damagedObjects(), "missing or damaged object"),
+                                Text.printable(
+                                        directory.resolve(RestoreResult.LOST).toString())));
+            } else if (Files.exists(directory.resolve(RestoreResult.LOST))) {
+                out().line("Left out missing or damaged time stamps. "
+                        + Text.printable(directory.resolve(RestoreResult.LOST).toString()) + " lists them");
+            }
+        }
+        BackupKeys.notes(reports).forEach(messages()::note);
+        if (reports.size() > 1) {
+            messages()
+                    .note(
+                            "the backup has no private keys: run 'key rotate --lost' on the directory of each shard, or put its key"
+                                    + " in keys/ there, unless a signer has the keys. Then start a server on "
+                                    + Text.printable(directory.toString())
+                                    + " with --shards " + reports.size());
+        } else if (!reports.get(0).withKeys()) {
+            messages()
+                    .note("the backup has no private key: nothing is signed until you put the key in keys/, configure"
+                            + " its signer, or add a new one with 'key rotate --lost'");
+        }
+    }
+
+    private void printJson(List<RestoreReport> reports, IntFunction<Path> places, @Nullable RestoreResult result)
+            throws IOException {
+        List<Column> columns = new ArrayList<>(COLUMNS);
+        List<Object> cells = new ArrayList<>(cells(reports.get(0), places.apply(0)));
+        if (reports.size() > 1) {
+            columns.subList(1, columns.size()).clear();
+            cells.subList(1, cells.size()).clear();
+            columns.add(new Column("shards", "", Column.Kind.OBJECT));
+            cells.add(
+                    ShardObjects.of(reports.size(), COLUMNS, shard -> cells(reports.get(shard), places.apply(shard))));
+        }
+        if (result != null) {
+            columns.addAll(OF_RESULT);
+            cells.addAll(List.of(
+                    result.report().time(),
+                    result.isReadOnly(),
+                    result.report().laterErasures(),
+                    result.lostEntries(),
+                    result.lostValues(),
+                    result.damagedObjects()));
+        }
+        try (Rows rows = Rows.object(out(), columns, false)) {
+            rows.add(cells.toArray());
+        }
+    }
+
+    private static List<Object> cells(RestoreReport report, Path directory) {
+        return List.of(
+                directory.toAbsolutePath().normalize().toString(),
+                report.ledgerId().toString(),
+                report.blocks(),
+                report.entries(),
+                report.valuesErased(),
+                report.checkpointSize(),
+                report.trusted(),
+                report.withKeys());
+    }
+
+    private void print(RestoreReport report, Path directory) throws IOException {
+        out().line("Restored %s with %s to %s"
+                .formatted(
+                        CountFormat.format(report.blocks(), "block"),
+                        CountFormat.format(report.entries(), "entry"),
+                        Text.printable(directory.toString())));
+        if (report.checkpointSize() > 0) {
+            out().line("  All values and hashes are correct; the root of %s matches the checkpoint, signed by %s"
+                    .formatted(
+                            CountFormat.format(report.checkpointSize(), "block"),
+                            report.trusted() ? "a key that you gave" : "a key that the backup lists"));
+        } else {
+            out().line("  All values and hashes are correct");
+        }
+        if (report.valuesErased() > 0) {
+            out().line("  %s missing, as recorded in the ledger"
+                    .formatted(
+                            report.valuesErased() == 1
+                                    ? "1 erased value is"
+                                    : CountFormat.format(report.valuesErased(), "erased value") + " are"));
+        }
+    }
+}

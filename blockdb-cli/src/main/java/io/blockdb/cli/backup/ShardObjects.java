@@ -1,0 +1,25 @@
+package io.blockdb.cli.backup;
+
+import io.blockdb.cli.output.Column;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+
+/** Turns a row for each shard into a cell of JSON objects. */
+final class ShardObjects {
+    private ShardObjects() {}
+
+    static List<Map<String, Object>> of(int shards, List<Column> columns, IntFunction<List<Object>> row) {
+        List<Map<String, Object>> objects = new ArrayList<>();
+        for (int shard = 0; shard < shards; shard++) {
+            Map<String, Object> object = new LinkedHashMap<>(Map.of("shard", (long) shard));
+            Iterator<Object> cells = row.apply(shard).iterator();
+            columns.forEach(column -> object.put(column.name(), cells.next()));
+            objects.add(object);
+        }
+        return objects;
+    }
+}

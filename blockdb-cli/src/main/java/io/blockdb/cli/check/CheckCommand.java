@@ -1,0 +1,177 @@
+package io.blockdb.cli.check;
+
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.TableOption;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.Demands;
+import io.blockdb.proof.Endorsement;
+import io.blockdb.proof.ProofException;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code check}: recognises a proof, and hands it to the command for its kind. */
+@Command(
+        name = "check",
+        description = "Check a receipt, an evidence file or another proof, offline.",
+        customSynopsis = "blockdb-cli check [OPTIONS] --key VKEY [OLDER] FILE",
+        footer = {
+            "",
+            "Needs no database and no network. It recognises the file, and says what the file proves and what it",
+            "does not. An option that does not apply to the file is refused.",
+            "",
+            "  receipt            --value, --digest-of, --checkpoint, --consistency, --witnesses, --stamp-ca",
+            "  bundle             --witnesses, --stamp-ca",
+            "  evidence file      --checkpoint, --consistency, --witnesses, --stamp-ca",
+            "  checkpoint         --witnesses, --stamp-ca",
+            "  consistency proof  --checkpoint, or OLDER",
+            "  proof of state     the question: --table with --get, --history, --prefix, or --from and --to; --at, --at-least",
+            "  export             no further options",
+            "",
+            "--table alone asks for all of its keys. Without a question, it prints one that the proof of state",
+            "answers. A proof does not contain an absent key or the bounds of a range, so you must name those.",
+            "",
+            "Exit code 0: the file is valid. 1: it is not valid, or answers another question. 3: it cannot be",
+            "read, so nothing was checked.",
+            "",
+            "Examples:",
+            "  blockdb-cli check invoice-17.json --key blockdb.vkey",
+            "  blockdb-cli check march.html --key blockdb.vkey --output csv",
+            "  blockdb-cli check march.jsonl --key blockdb.vkey --table payments --prefix 2026-03/",
+            "  blockdb-cli check growth.json --key blockdb.vkey --checkpoint monday.note"
+        })
+public final class CheckCommand extends BaseCommand {
+    @Parameters(
+            arity = "1..2",
+            paramLabel = "FILE",
+            hideParamSyntax = true,
+            description =
+                    "The proof; - reads standard input. For a consistency proof, you may name the checkpoint that you"
+                            + " kept first, as OLDER.")
+    private List<String> files = List.of();
+
+    @Mixin
+    private TrustedKeys keys;
+
+    @Mixin
+    private EndorsementPolicyOptions demanded;
+
+    @Mixin
+    private StateQuestionOptions asked;
+
+    @Mixin
+    private TableOption table;
+
+    @Option(names = "--value", paramLabel = "FILE", description = CheckReceiptCommand.VALUE_HELP)
+    private @Nullable String value;
+
+    @Mixin
+    private DigestOption document;
+
+    @Option(
+            names = "--checkpoint",
+            paramLabel = "FILE",
+            description = "A checkpoint that you kept. With OLDER: the newer checkpoint, if the proof lacks it.")
+    private @Nullable String checkpoint;
+
+    @Option(
+            names = "--consistency",
+            paramLabel = "FILE",
+            description = "The output of 'prove-consistency' that links --checkpoint to the receipt or evidence file.")
+    private @Nullable String consistency;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return RECORDS;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        String file = files.get(files.size() - 1);
+        try (ProofInput input = new ProofInput(session(), file)) {
+            ProofKind kind = ProofKind.of(input);
+            refuseOtherOptions(kind, input.name());
+            return switch (kind) {
+                case RECEIPT, BUNDLE ->
+                    delegate(new CheckReceiptCommand(file, keys, demanded, value, document.read(), kept()))
+                            .check(input);
+                case EVIDENCE ->
+                    delegate(new CheckEvidenceCommand(file, keys, demanded, kept()))
+                            .check(input);
+                case EXPORT -> delegate(new CheckExportCommand(file, keys)).check(input);
+                case STATE ->
+                    delegate(new CheckStateCommand(file, keys, table, asked))
+                            .check(input, !table.given() && !asked.namesKeys());
+                case CONSISTENCY -> checkConsistency(file, input);
+                case CHECKPOINT -> checkCheckpoint(input.checkpoint());
+            };
+        }
+    }
+
+    private @Nullable KeptCheckpoint kept() throws IOException {
+        return KeptCheckpoint.read(session(), checkpoint, consistency);
+    }
+
+    private void refuseOtherOptions(ProofKind kind, String name) {
+        if (files.size() > 1 && kind != ProofKind.CONSISTENCY) {
+            throw new UsageException(name + " is " + kind + ": check one file at a time");
+        }
+        for (OptionSpec option : spec().commandLine().getParseResult().matchedOptions()) {
+            if (kind.refuses(option.longestName())) {
+                throw new UsageException(option.longestName() + " does not apply to " + name + ", which is " + kind
+                        + ". Nothing was checked; see 'blockdb-cli check --help'");
+            }
+        }
+    }
+
+    private int checkConsistency(String file, ProofInput input) throws IOException {
+        String older = files.size() > 1 ? files.get(0) : checkpoint;
+        if (older == null) {
+            ConsistencyProof claim = CheckConsistencyCommand.parse(input).proof();
+            throw new UsageException(input.name() + " is a consistency proof. It answers whether a ledger of "
+                    + CountFormat.format(claim.newSize(), "block") + " grew out of one of "
+                    + CountFormat.format(claim.oldSize(), "block")
+                    + ". Nothing was checked: name the older checkpoint with --checkpoint");
+        }
+        return delegate(new CheckConsistencyCommand(older, file, files.size() > 1 ? checkpoint : null, keys))
+                .check(input);
+    }
+
+    private int checkCheckpoint(Checkpoint signed) throws IOException {
+        OutputFormat format = format(SENTENCE, OutputFormat.TABLE);
+        Demands demands = demanded.demands(session());
+        Endorsement endorsement;
+        try {
+            keys.keyring(messages()).of(signed.origin().ledgerId()).verify(signed);
+            endorsement = demands.verify(signed);
+        } catch (ProofException e) {
+            return ProofFile.invalid(session(), "checkpoint", e, format);
+        }
+        if (format == OutputFormat.JSON) {
+            List<Column> columns =
+                    List.of(Column.flag("valid", ""), Column.text("origin", ""), Column.number("tree_size", ""));
+            try (Rows rows = Rows.object(out(), columns, false)) {
+                rows.add(true, signed.origin().toString(), signed.treeSize());
+            }
+        } else {
+            out().line(session().style().good("✓") + " The checkpoint is valid: it signs a ledger of "
+                    + CountFormat.format(signed.treeSize(), "block"));
+            out().line("  Ledger:    " + signed.origin());
+            EndorsementPolicyOptions.text(endorsement, out());
+            out().line("  Not proved: what these blocks contain, and that they continue an older checkpoint.");
+        }
+        return ExitCode.DONE;
+    }
+}

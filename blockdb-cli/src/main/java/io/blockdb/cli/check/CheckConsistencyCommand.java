@@ -1,0 +1,170 @@
+package io.blockdb.cli.check;
+
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code check-consistency}: checks offline that one checkpoint's ledger grew out of another's. */
+@Command(
+        name = "check-consistency",
+        description = "Check that a ledger grew out of an older checkpoint of it.",
+        footer = {
+            "",
+            "Needs no database and no network. PROOF is the output of prove-consistency. It contains the newer",
+            "checkpoint, unless --checkpoint names that. Exit code 1: the check failed; standard error says why.",
+            "Exit code 3: a file cannot be read, so nothing was checked.",
+            "",
+            "Examples:",
+            "  blockdb-cli prove-consistency --from monday.note > growth.json",
+            "  blockdb-cli check-consistency monday.note growth.json --key \"$(cat blockdb.vkey)\""
+        })
+public final class CheckConsistencyCommand extends BaseCommand {
+    private static final List<Column> COLUMNS = List.of(
+            Column.flag("valid", ""),
+            Column.number("old_size", ""),
+            Column.number("new_size", ""),
+            Column.text("origin", ""),
+            Column.text("reason", ""));
+
+    @Parameters(index = "0", paramLabel = "OLDER", description = "The older checkpoint, which you kept.")
+    private String older;
+
+    @Parameters(index = "1", paramLabel = "PROOF", description = "The proof; - reads standard input.")
+    private String proofFile;
+
+    @Option(
+            names = "--checkpoint",
+            paramLabel = "FILE",
+            description = "The newer checkpoint, if the proof does not contain it.")
+    private @Nullable String newerFile;
+
+    @Mixin
+    private TrustedKeys keys;
+
+    public CheckConsistencyCommand() {}
+
+    CheckConsistencyCommand(String older, String proofFile, @Nullable String newerFile, TrustedKeys keys) {
+        this.older = older;
+        this.proofFile = proofFile;
+        this.newerFile = newerFile;
+        this.keys = keys;
+    }
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        try (ProofInput input = new ProofInput(session(), proofFile)) {
+            return check(input);
+        }
+    }
+
+    int check(ProofInput input) throws IOException {
+        OutputFormat format = format();
+        Keyring keyring = keys.keyring(messages());
+        Checkpoint old = ProofFile.checkpoint(session(), older);
+        GrowthProof proof = parse(input);
+        Checkpoint newer;
+        try {
+            newer = newer(proof);
+        } catch (MalformedException e) {
+            throw ProofFile.unreadable(proofFile, "a consistency proof", e);
+        }
+        try {
+            if (!old.origin().equals(newer.origin())) {
+                throw new ProofException(
+                        ProofException.Step.CONSISTENCY,
+                        "the checkpoints belong to two ledgers, '" + old.origin() + "' and '" + newer.origin() + "'");
+            }
+            CheckpointVerifier trusted = keyring.of(old.origin().ledgerId());
+            if (old.treeSize() == newer.treeSize() && !old.root().equals(newer.root())) {
+                throw new ProofException(ProofException.Step.CONSISTENCY, evidence(trusted, old, newer));
+            }
+            trusted.verify(old);
+            trusted.verify(newer);
+            proof.verify(old, newer);
+            return print(old, newer, format);
+        } catch (ProofException e) {
+            return refuse(e, format);
+        }
+    }
+
+    static GrowthProof parse(ProofInput input) throws IOException {
+        try {
+            return GrowthProof.parse(input.json());
+        } catch (MalformedException e) {
+            throw ProofFile.unreadable(input.name(), "a consistency proof", e);
+        }
+    }
+
+    private Checkpoint newer(GrowthProof proof) throws IOException, MalformedException {
+        if (newerFile != null) {
+            return ProofFile.checkpoint(session(), newerFile);
+        }
+        String note = proof.checkpoint();
+        if (note == null) {
+            throw new UsageException(
+                    proofFile + " does not hold the newer checkpoint; use 'check OLDER PROOF --checkpoint NEWER'");
+        }
+        return Checkpoint.parse(note);
+    }
+
+    /** The message for two checkpoints of the same size with different roots. */
+    static String evidence(CheckpointVerifier trusted, Checkpoint one, Checkpoint other) {
+        List<String> convicted =
+                trusted.convicted(one, other).stream().map(VerifierKey::keyId).toList();
+        return convicted.isEmpty()
+                ? "the two checkpoints have the same size but different roots; none of the given keys has signed both"
+                : "EVIDENCE OF TAMPERING: key " + String.join(", ", convicted)
+                        + " has signed two different histories of " + CountFormat.format(one.treeSize(), "block")
+                        + ". Keep both checkpoints";
+    }
+
+    private int print(Checkpoint old, Checkpoint newer, OutputFormat format) throws IOException {
+        if (format == OutputFormat.JSON) {
+            try (Rows rows = Rows.object(out(), COLUMNS, false)) {
+                rows.add(true, old.treeSize(), newer.treeSize(), old.origin().toString(), null);
+            }
+        } else {
+            out().line(session().style().good("✓") + " The ledger of " + CountFormat.format(newer.treeSize(), "block")
+                    + " grew out of the one of " + CountFormat.format(old.treeSize(), "block")
+                    + ": no earlier block was changed");
+            out().line("  Not proved: what the blocks contain, and that others were shown the same ledger.");
+        }
+        return ExitCode.DONE;
+    }
+
+    private int refuse(ProofException e, OutputFormat format) throws IOException {
+        if (format == OutputFormat.JSON) {
+            try (Rows rows = Rows.object(out(), COLUMNS, false)) {
+                rows.add(false, null, null, null, e.getMessage());
+            }
+        }
+        out().flush();
+        messages().line(messages().style().bad("✗") + " The proof does not show that the ledger grew out of " + older);
+        messages().line("  " + Text.printable(e.step() + ": " + e.reason()));
+        return ExitCode.NO;
+    }
+}

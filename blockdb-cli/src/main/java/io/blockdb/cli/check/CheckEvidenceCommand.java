@@ -1,0 +1,173 @@
+package io.blockdb.cli.check;
+
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.evidence.Evidence;
+import io.blockdb.evidence.EvidenceChecker;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.Demands;
+import io.blockdb.proof.Endorsement;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.text.Text;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code check-evidence}: checks an evidence file offline, without running anything of it. */
+@Command(
+        name = "check-evidence",
+        description = "Check an evidence file offline, with a key from elsewhere.",
+        footer = {
+            "",
+            "A file can lie about its own check. This command runs nothing of the file, and prints the checked",
+            "records itself. It also says whether the page around the data is the one that this release writes.",
+            "Exit code 0: the file is valid. Exit code 1: its data or its page was changed, or others have signed",
+            "it. Exit code 3: it cannot be read. With a cluster or shards, --key needs all that 'key' prints.",
+            "",
+            "Examples:",
+            "  blockdb-cli check-evidence march.html --key blockdb.vkey",
+            "  blockdb-cli check-evidence march.html --key blockdb.vkey --witnesses witnesses.txt --output csv"
+        })
+public final class CheckEvidenceCommand extends BaseCommand {
+    @Parameters(index = "0", paramLabel = "FILE", description = "The evidence file; - is standard input.")
+    private String file;
+
+    @Mixin
+    private TrustedKeys keys;
+
+    @Mixin
+    private EndorsementPolicyOptions demanded;
+
+    private @Nullable KeptCheckpoint kept;
+
+    public CheckEvidenceCommand() {}
+
+    CheckEvidenceCommand(
+            String file, TrustedKeys keys, EndorsementPolicyOptions demanded, @Nullable KeptCheckpoint kept) {
+        this.file = file;
+        this.keys = keys;
+        this.demanded = demanded;
+        this.kept = kept;
+    }
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return RECORDS;
+    }
+
+    @Override
+    protected OutputFormat usualFormat() {
+        return OutputFormat.TABLE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        try (ProofInput input = new ProofInput(session(), file)) {
+            return check(input);
+        }
+    }
+
+    int check(ProofInput input) throws IOException {
+        OutputFormat format = format();
+        TrustedKeys.Signers trusted = keys.signers(messages());
+        Demands demands = demanded.demands(session());
+        EvidencePage.ParsedPage opened;
+        Evidence evidence;
+        List<String> history;
+        List<Endorsement> endorsements = new ArrayList<>();
+        try {
+            opened = input.evidence();
+            evidence = EvidenceChecker.check(opened.data(), trusted.all(), trusted.threshold());
+            for (Evidence.Part part :
+                    demands.witnessed() || demands.stamped() ? evidence.parts() : List.<Evidence.Part>of()) {
+                endorsements.add(endorsement(part, demands));
+            }
+            history = kept == null
+                    ? List.of(
+                            "Not proved: that the past was not rewritten. For that, give 'check' a --checkpoint that you kept.")
+                    : kept.compare(file, heads(evidence), new Keyring(trusted.all(), trusted.threshold()));
+        } catch (MalformedException e) {
+            throw ProofFile.unreadable(file, "an evidence file", e);
+        } catch (ProofException e) {
+            messages().line(messages().style().bad("✗") + " The evidence file is not valid");
+            messages().line("  " + Text.printable(e.reason()));
+            return ExitCode.NO;
+        }
+        EvidenceRows rows = new EvidenceRows(evidence);
+        out().unproved(rows.unproved());
+        if (!evidence.revisions().isEmpty() || format != OutputFormat.TABLE) {
+            try (Rows table = Rows.of(format, session(), EvidenceRows.COLUMNS)) {
+                rows.addTo(table);
+            }
+        }
+        out().flush();
+        if (!opened.page().equals(evidence.parts().get(0).beginning().page())) {
+            messages().line(messages().style().bad("✗") + " The evidence file was changed after it was made");
+            messages()
+                    .line(
+                            "  Its data is valid, and is printed here. But the page around the data is not the sealed one:");
+            messages().line("  do not believe what it shows in a browser or on paper.");
+            return ExitCode.NO;
+        }
+        boolean ours = opened.page().equals(EvidencePage.current().hash());
+        List<String> lines = new ArrayList<>(rows.details());
+        lines.add(ours ? "Page:      the one that this release writes" : "Page:      not checked");
+        endorsements.forEach(found -> lines.addAll(EndorsementPolicyOptions.lines(found)));
+        lines.addAll(history);
+        if (evidence.parts().stream().anyMatch(part -> !part.names().isEmpty())) {
+            lines.add("Not proved: the names of the authors. Their ids are verified, and --output csv has them.");
+        }
+        lines.add("Not proved: what was written after the file was made.");
+        boolean whole = rows.unproved().isEmpty();
+        String verdict = "The evidence is valid" + rows.exception() + ": " + rows.contents() + "\n  "
+                + String.join("\n  ", lines);
+        if (format == OutputFormat.TABLE) {
+            out().line((whole ? session().style().good("✓") + " " : "") + verdict);
+            out().flush();
+        } else {
+            messages().line((whole ? messages().style().good("✓") + " " : "") + verdict);
+        }
+        if (!ours) {
+            messages()
+                    .warning(
+                            "the page around the data is not the one that this release writes. Another release may"
+                                    + " have made it, or somebody with the ledger's key: believe only the records that are printed here");
+        }
+        return ExitCode.DONE;
+    }
+
+    /** The checkpoint of each ledger in the file. */
+    public static List<Checkpoint> heads(Evidence evidence) {
+        return evidence.parts().stream().map(part -> part.beginning().head()).toList();
+    }
+
+    /** An anchored checkpoint must cover all that the part shows, and meet the demands. */
+    private static Endorsement endorsement(Evidence.Part part, Demands demands) throws ProofException {
+        long newest = part.revisions().stream()
+                .mapToLong(each -> (each.erasure() == null ? each.entry() : each.erasure()).height())
+                .max()
+                .orElse(0);
+        ProofException problem = new ProofException(
+                ProofException.Step.CHECKPOINT,
+                "no anchor in the file covers block " + newest + ": make the file again after anchors.interval");
+        for (Evidence.Anchor anchor : part.anchors()) {
+            try {
+                if (anchor.checkpoint().treeSize() > newest) {
+                    return demands.verify(anchor.checkpoint());
+                }
+            } catch (ProofException e) {
+                problem = e;
+            }
+        }
+        throw problem;
+    }
+}

@@ -1,0 +1,262 @@
+package io.blockdb.cli.check;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.TableOption;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.client.trust.LateRows;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.BundleVerifier;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedRevision;
+import io.blockdb.proof.ProvedState;
+import io.blockdb.proof.ProvedTransaction;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ReceiptVerifier;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StatePages;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateRoot;
+import io.blockdb.proof.evidence.ProvedMoment;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code check-state}: checks a proof of state offline, against the checker's own question. */
+@Command(
+        name = "check-state",
+        description = "Check offline that an answer is the newest, absent or complete.",
+        footer = {
+            "",
+            "FILE comes from --proof of get, history or scan. Ask your own question: --get, --history, --prefix,",
+            "or --from and --to; without any, all keys. Give the same --at as that command. Exit code 0: the",
+            "proof is valid, also if it shows that the key is absent. Exit code 1: it is not valid, or answers",
+            "another question. Exit code 3: the file cannot be read. With shards, --key needs a key of each.",
+            "",
+            "Examples:",
+            "  blockdb-cli check-state march.jsonl --key blockdb.vkey --table payments --prefix 2026-03/",
+            "  blockdb-cli check-state title.jsonl --key blockdb.vkey --table titles --get parcel/7 --at 9120"
+        })
+public final class CheckStateCommand extends BaseCommand {
+    @Parameters(index = "0", paramLabel = "FILE", description = "The proof, with one page on each line.")
+    private String file;
+
+    @Mixin
+    private TrustedKeys keys;
+
+    @Mixin
+    private TableOption table;
+
+    @Mixin
+    private StateQuestionOptions asked;
+
+    public CheckStateCommand() {}
+
+    CheckStateCommand(String file, TrustedKeys keys, TableOption table, StateQuestionOptions asked) {
+        this.file = file;
+        this.keys = keys;
+        this.table = table;
+        this.asked = asked;
+    }
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return RECORDS;
+    }
+
+    @Override
+    protected OutputFormat usualFormat() {
+        return OutputFormat.TABLE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        try (ProofInput input = new ProofInput(session(), file)) {
+            return check(input, false);
+        }
+    }
+
+    /** @param infer whether the question comes from the file instead of the options */
+    int check(ProofInput input, boolean infer) throws IOException {
+        OutputFormat format = format();
+        StateQuestion question = asked.question(table.toRead());
+        Keyring keyring = keys.keyring(messages());
+        StateRows answer;
+        List<ProvedState> ends;
+        try {
+            List<Long> heights =
+                    asked.at().isEmpty() ? StateQuestionOptions.heights("--at", StateFile.cutOf(input)) : asked.at();
+            if (infer) {
+                question = inferQuestion(input, heights, keyring);
+            }
+            answer = new StateRows(question, session().clock().instant(), false);
+            // Nothing is shown unless all is valid, and a list may not fit into memory. So the file is read twice.
+            LateRows late = new LateRows(question);
+            ends = read(input, question, heights, keyring, answer, revision -> {}, late);
+            if (answer.count() > 0 || !late.isEmpty() || format != OutputFormat.TABLE) {
+                StateRows again = new StateRows(question, session().clock().instant(), false);
+                try (Rows rows = Rows.of(format, session(), StateRows.COLUMNS)) {
+                    ends = read(
+                            input,
+                            question,
+                            heights,
+                            keyring,
+                            again,
+                            revision -> rows.add(again.cells(revision)),
+                            late);
+                }
+                answer = again;
+            }
+        } catch (MalformedException e) {
+            throw ProofFile.unreadable(file, "a proof of state", e);
+        } catch (ProofException e) {
+            messages()
+                    .line(messages().style().bad("✗") + " The proof is not valid"
+                            + (infer ? "" : " for this question"));
+            messages().line("  " + Text.printable(e.step() + ": " + e.reason()));
+            return ExitCode.NO;
+        }
+        String ledgers = ends.stream()
+                .map(end -> end.checkpoint().origin().toString())
+                .collect(Collectors.joining(", ", "  Ledger: ", ""));
+        String limits = (infer
+                        ? "  Question: " + StateQuestionOptions.written(question)
+                                + " (taken from the file: see that it is yours)\n"
+                        : "")
+                + "  " + answer.notProved(ends);
+        if (format == OutputFormat.TABLE) {
+            out().line(session().style().good("✓") + " " + answer.sentence(ends));
+            out().line(ledgers);
+            out().line(limits);
+        } else {
+            out().flush();
+            messages().line(messages().style().good("✓") + " " + answer.sentence(ends));
+            messages().line(limits);
+        }
+        return ExitCode.DONE;
+    }
+
+    /** A proof does not name its question. This returns the first that its keys suggest and that passes the whole check. */
+    private StateQuestion inferQuestion(ProofInput input, List<Long> heights, Keyring keyring)
+            throws IOException, MalformedException, ProofException {
+        for (StateQuestion question : StateFile.likelyQuestions(input, keyring)) {
+            try {
+                StateRows rows = new StateRows(question, session().clock().instant(), false);
+                List<ProvedState> unused =
+                        read(input, question, heights, keyring, rows, revision -> {}, new LateRows(question));
+                return question;
+            } catch (ProofException e) {
+                if (e.step() != ProofException.Step.STATE) {
+                    throw e;
+                }
+            }
+        }
+        throw new UsageException(
+                input.name() + " is a proof of state, but its keys do not show which question it answers."
+                        + " It is about an absent key, a range or another block, or it was changed. Nothing is proved yet:"
+                        + " ask with --table and --get, --history, --prefix, or --from and --to; for the past, add --at");
+    }
+
+    private List<ProvedState> read(
+            ProofInput input,
+            StateQuestion question,
+            List<Long> heights,
+            Keyring keyring,
+            StateRows rows,
+            StateRows.Visitor visitor,
+            LateRows late)
+            throws IOException, MalformedException, ProofException {
+        boolean knowsLate = !late.isEmpty();
+        List<Long> least = asked.atLeast();
+        Map<LedgerId, StateQuestion> questions = new HashMap<>();
+        StatePages pages = new StatePages(ledger -> Objects.requireNonNull(questions.get(ledger)), keyring);
+        try (StateFile proofs = new StateFile(input)) {
+            for (StateProof proof; (proof = proofs.next()) != null; ) {
+                session().cancellation().check();
+                // The page is checked against the same root, so it cannot gain by naming another shard here.
+                StateRoot root = statedRoot(proof);
+                if (asked.at().isEmpty() && !heights.isEmpty() && heights.size() != root.shards()) {
+                    throw new ProofException(
+                            ProofException.Step.MOMENT,
+                            "the file's cut has " + heights.size() + " heights for " + root.shards() + " shards");
+                }
+                long blocks = StateRows.blocks("--at", heights, question, root.shard(), root.shards());
+                long fewest = StateRows.blocks("--at-least", least, question, root.shard(), root.shards());
+                questions.putIfAbsent(
+                        keyring.of(proof.receipt()).origin().ledgerId(),
+                        (blocks < 0 ? question : question.at(blocks)).atLeast(Math.max(0, fewest)));
+                for (ProvedRevision revision : late.merge(pages.add(proof))) {
+                    rows.add(revision, visitor);
+                }
+            }
+            List<ProvedState> ends = pages.finish();
+            if (!knowsLate) {
+                addLate(proofs, ends, heights, keyring, late);
+            }
+            return ends;
+        }
+    }
+
+    /** Checks the late transactions that follow the pages. The next reading of the file adds their rows. */
+    private static void addLate(
+            StateFile proofs, List<ProvedState> ends, List<Long> heights, Keyring keyring, LateRows late)
+            throws ProofException {
+        Map<LedgerId, Long> cut = new HashMap<>();
+        ends.forEach(end -> cut.put(end.checkpoint().origin().ledgerId(), end.at() - 1));
+        Iterator<Receipt> receipts = proofs.receipts().iterator();
+        for (Bundle bundle : proofs.bundles()) {
+            ProvedTransaction transaction = BundleVerifier.verify(bundle, keyring);
+            ProvedTransaction.Part home = transaction.parts().get(0);
+            if (!cut.containsKey(home.ledger())) {
+                cut.put(
+                        home.ledger(),
+                        heightOf(home, heights, ends.get(0).root().shards()));
+            }
+            for (ProvedMoment.LateEntry entry : ProvedMoment.lateEntries(cut, transaction)) {
+                if (late.asks(entry)) {
+                    if (!receipts.hasNext()) {
+                        throw new ProofException(ProofException.Step.MOMENT, "the receipt of a late entry is missing");
+                    }
+                    Receipt receipt = receipts.next();
+                    late.add(entry, ReceiptVerifier.verify(receipt, keyring.of(receipt)));
+                }
+            }
+        }
+    }
+
+    /** The height of a shard without a page in the file. Only its keys tell which shard it is. */
+    private static long heightOf(ProvedTransaction.Part home, List<Long> heights, long shards) throws ProofException {
+        for (EntryLeaf entry : home.entries()) {
+            if (heights.size() == shards && !entry.table().isSystem()) {
+                return heights.get(ShardLayout.shardOf(entry.table(), entry.key(), heights.size()));
+            }
+        }
+        throw new ProofException(
+                ProofException.Step.MOMENT,
+                "another shard has decided a transaction of the proof: give --at a height for each shard, or leave it out");
+    }
+
+    private static StateRoot statedRoot(StateProof proof) throws ProofException {
+        byte[] value = proof.receipt().value();
+        try {
+            return StateRoot.parse(value == null ? new byte[0] : value);
+        } catch (MalformedException e) {
+            throw new ProofException(ProofException.Step.STATE, e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package io.blockdb.cli.check;
+
+import io.blockdb.base.Author;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.TableRows;
+import io.blockdb.evidence.Evidence;
+import io.blockdb.evidence.EvidenceSelection;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ProvedEntry;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** What an evidence file proves, as rows and in words. */
+public record EvidenceRows(Evidence evidence) {
+    static final List<Column> COLUMNS = List.of(
+            Column.bytes("key", "KEY"),
+            Column.number("sequence_number", "SEQUENCE"),
+            Column.number("height", ""),
+            Column.time("timestamp", "TIME"),
+            Column.text("state", "STATE"),
+            Column.text("table", ""),
+            Column.time("expires_at", ""),
+            Column.text("author", ""),
+            Column.text("author_name", ""),
+            Column.text("by", "BY"),
+            Column.bytes("value", "VALUE"));
+
+    /** Adds a row for each revision. An erasure follows the revision whose value it has erased. */
+    void addTo(Rows rows) throws IOException {
+        Map<String, String> names = new HashMap<>();
+        evidence.parts().forEach(part -> names.putAll(part.names()));
+        for (Evidence.Revision revision : evidence.revisions()) {
+            ProvedEntry entry = revision.entry();
+            ProvedEntry erasure = revision.erasure();
+            String without = erasure != null ? "erased" : "withheld";
+            add(
+                    rows,
+                    entry.key(),
+                    entry,
+                    entry.deletion() ? "deleted" : entry.value() == null ? without : "put",
+                    names);
+            if (erasure != null) {
+                add(rows, entry.key(), erasure, "erasure", names);
+            }
+        }
+    }
+
+    private static void add(Rows rows, byte[] key, ProvedEntry entry, String state, Map<String, String> names)
+            throws IOException {
+        String author = entry.author().isEmpty() ? null : entry.author();
+        Author parts = Author.parse(entry.author());
+        rows.add(
+                key,
+                entry.sequence(),
+                entry.height(),
+                entry.timestamp(),
+                state,
+                entry.table().toString(),
+                entry.expiresAt() == 0 ? null : entry.expiresAt(),
+                author,
+                names.get(entry.author()),
+                parts.hasEndUser()
+                        ? parts.describe(names.get(entry.author()))
+                        : names.getOrDefault(entry.author(), author),
+                entry.value());
+    }
+
+    /** How many values are missing without an erasure. */
+    private long withheld() {
+        return evidence.revisions().stream()
+                .filter(Evidence.Revision::isWithheld)
+                .count();
+    }
+
+    /** What the file leaves open, in the words of the JSON. */
+    List<String> unproved() {
+        List<String> words = new ArrayList<>(evidence.complete() ? List.of() : List.of("complete"));
+        if (withheld() > 0) {
+            words.add("withheld");
+        }
+        return words;
+    }
+
+    /** What must follow the word "valid"; empty if nothing. */
+    String exception() {
+        String withholds = withheld() == 0 ? "" : ", but withholds " + CountFormat.format(withheld(), "value");
+        return withholds + (evidence.complete() ? "" : (withholds.isEmpty() ? ", but" : " and") + " may lack entries");
+    }
+
+    public long records() {
+        return evidence.revisions().stream()
+                .map(revision -> ByteBuffer.wrap(revision.entry().key()))
+                .distinct()
+                .count();
+    }
+
+    /** How many records it has, and which. */
+    public String contents() {
+        EvidenceSelection selection = evidence.selection();
+        List<Evidence.Revision> revisions = evidence.revisions();
+        String key = "'" + Text.shown(selection.key()) + "'";
+        String which = selection.oneKey()
+                ? "key " + key
+                : CountFormat.format(records(), "record")
+                        + (selection.key().length == 0 ? "" : " with the prefix " + key);
+        return CountFormat.format(revisions.size(), "entry") + " of " + which + " in table "
+                + Text.printable(selection.table().toString());
+    }
+
+    /** What is proved and what is not, and by whom. */
+    public List<String> details() {
+        List<String> lines = new ArrayList<>();
+        lines.add(
+                evidence.complete()
+                        ? "Complete:  proved. No record and no entry is missing"
+                        : "Complete:  NOT proved, because the file has no such proof. Only the seal says so");
+        if (!evidence.parts().get(0).beginning().values()) {
+            lines.add("Values:    withheld. The seal says that the maker of the file may only audit");
+        } else if (withheld() > 0) {
+            lines.add("Values:    " + CountFormat.format(withheld()) + " withheld. The file proves no erasure of them");
+        }
+        for (Evidence.Part part : evidence.parts()) {
+            Checkpoint head = part.beginning().head();
+            lines.add("Ledger:    " + head.origin() + " after block " + CountFormat.format(head.treeSize() - 1)
+                    + ", at " + TableRows.time(part.beginning().made()));
+            lines.add("Sealed by: key " + part.sealedBy().keyId() + ", fingerprint "
+                    + Evidence.fingerprint(part.sealedBy()));
+            for (Evidence.Anchor anchor : part.anchors()) {
+                lines.add("Anchor:    up to block "
+                        + CountFormat.format(anchor.checkpoint().treeSize() - 1)
+                        + "; the seal says that it went to "
+                        + Text.printable(String.join(", ", anchor.accepted().keySet())));
+            }
+        }
+        return lines;
+    }
+}

@@ -1,0 +1,95 @@
+package io.blockdb.cli.check;
+
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.ProofException;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A checkpoint that the user has kept, to compare a receipt or an evidence file with.
+ *
+ * @param name its file
+ * @param growth links it to a checkpoint of another size
+ */
+record KeptCheckpoint(
+        String name, Checkpoint checkpoint, @Nullable GrowthProof growth) {
+    /** Reads the files of {@code --checkpoint} and {@code --consistency}. Returns null if neither is given. */
+    static @Nullable KeptCheckpoint read(CliSession session, @Nullable String name, @Nullable String growth)
+            throws IOException {
+        if (name == null) {
+            if (growth != null) {
+                throw new UsageException("--consistency needs --checkpoint, the checkpoint that you kept");
+            }
+            return null;
+        }
+        Checkpoint kept = ProofFile.checkpoint(session, name);
+        if (growth == null) {
+            return new KeptCheckpoint(name, kept, null);
+        }
+        try (ProofInput input = new ProofInput(session, growth)) {
+            return new KeptCheckpoint(name, kept, CheckConsistencyCommand.parse(input));
+        }
+    }
+
+    /**
+     * Checks that a file belongs to the same history, and returns the lines for its verdict.
+     *
+     * @param heads the file's verified checkpoints, one for each ledger
+     * @throws UsageException if the consistency proof is missing, or is one between other sizes
+     */
+    List<String> compare(String file, List<Checkpoint> heads, Keyring keyring) throws ProofException {
+        Checkpoint head = heads.stream()
+                .filter(each -> each.origin().equals(checkpoint.origin()))
+                .findFirst()
+                .orElseThrow(() -> new ProofException(
+                        ProofException.Step.CONSISTENCY,
+                        name + " belongs to another ledger, '" + checkpoint.origin() + "'"));
+        CheckpointVerifier trusted = keyring.of(head.origin().ledgerId());
+        if (head.treeSize() == checkpoint.treeSize() && !head.root().equals(checkpoint.root())) {
+            throw new ProofException(
+                    ProofException.Step.CONSISTENCY, CheckConsistencyCommand.evidence(trusted, checkpoint, head));
+        }
+        try {
+            trusted.verify(checkpoint);
+            if (head.treeSize() != checkpoint.treeSize()) {
+                verifyGrowth(file, head);
+            }
+        } catch (ProofException e) {
+            throw new ProofException(e.step(), "the comparison with " + name + " failed: " + e.reason());
+        }
+        List<String> lines = new ArrayList<>();
+        lines.add("History:   agrees with " + Text.printable(name) + " up to block "
+                + CountFormat.format(Math.min(head.treeSize(), checkpoint.treeSize()) - 1)
+                + (head.treeSize() < checkpoint.treeSize() ? ". The file is older than that checkpoint" : ""));
+        heads.stream()
+                .filter(other -> !other.origin().equals(head.origin()))
+                .forEach(other -> lines.add(
+                        "Not proved: that " + other.origin() + " was not rewritten. Check again with its checkpoint."));
+        return lines;
+    }
+
+    private void verifyGrowth(String file, Checkpoint head) throws ProofException {
+        boolean keptIsOlder = checkpoint.treeSize() < head.treeSize();
+        Checkpoint older = keptIsOlder ? checkpoint : head;
+        Checkpoint newer = keptIsOlder ? head : checkpoint;
+        if (growth == null
+                || growth.proof().oldSize() != older.treeSize()
+                || growth.proof().newSize() != newer.treeSize()) {
+            throw new UsageException(file + " was not compared with " + name + ": that needs a consistency proof from "
+                    + older.treeSize() + " to " + newer.treeSize()
+                    + " blocks. Ask the owner for the output of 'blockdb-cli prove-consistency --from "
+                    + (keptIsOlder ? name + " --to " + file : file + " --to " + name)
+                    + "', and give it with --consistency");
+        }
+        growth.verify(older, newer);
+    }
+}

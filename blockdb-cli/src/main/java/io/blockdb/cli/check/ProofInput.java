@@ -1,0 +1,118 @@
+package io.blockdb.cli.check;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.SavedText;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.UsageException;
+import java.io.BufferedInputStream;
+import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
+import java.io.Closeable;
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bytes of a proof, from a file, a pipe or standard input.
+ *
+ * <p>Threading: one thread.
+ */
+public final class ProofInput implements Closeable {
+    /** Enough for a receipt of the largest value, in base64 and with escapes. */
+    private static final int LENGTH_MAX = 64 << 20;
+
+    private final String file;
+    private final BufferedInputStream in;
+    private byte @Nullable [] piped;
+
+    /** @param file {@code -} is standard input */
+    public ProofInput(CliSession session, String file) throws IOException {
+        if (file.equals("-") && session.shared() != null) {
+            throw new UsageException("in a session nothing can be read from standard input; name a file");
+        }
+        this.file = file;
+        // Buffered: on JDK 17 a FileInputStream asks a pipe for its length and fails.
+        this.in = new BufferedInputStream(file.equals("-") ? session.streams().in() : new FileInputStream(file));
+    }
+
+    /** The name for messages. */
+    String name() {
+        return file.equals("-") ? "standard input" : file;
+    }
+
+    /** The first bytes of a stream, which stay in it. */
+    static byte[] peek(BufferedInputStream in, int length) throws IOException {
+        in.mark(length);
+        byte[] start = in.readNBytes(length);
+        in.reset();
+        return start;
+    }
+
+    /** The text of a stream, in whichever encoding it was saved. */
+    static BufferedReader reader(BufferedInputStream in) throws IOException {
+        return new BufferedReader(new InputStreamReader(in, SavedText.charset(peek(in, 2))));
+    }
+
+    /** The bytes, to be read once. */
+    BufferedInputStream stream() {
+        return in;
+    }
+
+    /** A new stream of all bytes. For this, the contents of a pipe are kept in memory. */
+    BufferedInputStream reopen() throws IOException {
+        if (piped == null && (file.equals("-") || !new File(file).isFile())) {
+            piped = bytes();
+        }
+        return new BufferedInputStream(piped == null ? new FileInputStream(file) : new ByteArrayInputStream(piped));
+    }
+
+    public byte[] bytes() throws IOException {
+        return bytes(LENGTH_MAX);
+    }
+
+    byte[] bytes(int lengthMax) throws IOException {
+        byte[] bytes = in.readNBytes(lengthMax + 1);
+        if (bytes.length > lengthMax) {
+            throw new IOException(name() + " is larger than " + Sizes.format(lengthMax)
+                    + ". Only an export can be that large, or a proof of state in a plain file");
+        }
+        return bytes;
+    }
+
+    /** The JSON, as it was before it was saved. */
+    public byte[] json() throws IOException {
+        return SavedText.json(SavedText.decode(bytes()));
+    }
+
+    /** The page and the data of an evidence file, in whichever encoding it was saved. */
+    public EvidencePage.ParsedPage evidence() throws IOException, MalformedException, ProofException {
+        return EvidencePage.open(
+                SavedText.charset(peek(in, 2)).equals(UTF_8)
+                        ? bytes(EvidencePage.FILE_BYTES_MAX)
+                        : SavedText.decode(bytes(2 * EvidencePage.FILE_BYTES_MAX))
+                                .getBytes(UTF_8));
+    }
+
+    Checkpoint checkpoint() throws IOException {
+        try {
+            return SavedText.checkpoint(SavedText.decode(bytes()));
+        } catch (MalformedException e) {
+            throw ProofFile.unreadable(file, "a checkpoint", e);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (!file.equals("-")) {
+            in.close();
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package io.blockdb.cli.check;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.options.KeyRangeOptions;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options that put a question to a proof of state. */
+final class StateQuestionOptions {
+    @Option(names = "--get", paramLabel = "KEY", description = "Ask for the newest entry of this key.")
+    private @Nullable String get;
+
+    @Option(names = "--history", paramLabel = "KEY", description = "Ask for all entries of this key.")
+    private @Nullable String history;
+
+    @Mixin
+    private KeyRangeOptions range;
+
+    @Option(
+            names = "--at",
+            paramLabel = "HEIGHT",
+            description = "Ask for the state after this block; with shards, heights with dots between them.")
+    private @Nullable String at;
+
+    @Option(names = "--at-least", paramLabel = "HEIGHT", description = "Refuse a state from before this block.")
+    private @Nullable String atLeast;
+
+    boolean namesKeys() {
+        return get != null || history != null || range.given();
+    }
+
+    /** The heights of {@code --at}; empty without it. */
+    List<Long> at() {
+        return heights("--at", at);
+    }
+
+    List<Long> atLeast() {
+        return heights("--at-least", atLeast);
+    }
+
+    StateQuestion question(TableName name) {
+        if ((get == null ? 0 : 1) + (history == null ? 0 : 1) + (range.given() ? 1 : 0) > 1) {
+            throw new UsageException("ask one question: --get, --history, --prefix, or --from and --to");
+        }
+        if (get != null) {
+            return StateQuestion.key(name, range.key("--get", get));
+        }
+        return history == null ? range.question(name) : StateQuestion.history(name, range.key("--history", history));
+    }
+
+    /** The options that ask a question about a key or a prefix. */
+    static String written(StateQuestion question) {
+        String option = question.kind() == StateQuestion.Kind.KEY
+                ? "--get"
+                : question.isAboutOneKey() ? "--history" : "--prefix";
+        return "--table '" + Text.printable(question.table().toString()) + "' " + option + " '"
+                + CheckReceiptCommand.exactly(question.key()) + "'";
+    }
+
+    static List<Long> heights(String option, @Nullable String text) {
+        if (text != null && !text.matches("[0-9]{1,15}(\\.[0-9]{1,15}){0,63}")) {
+            throw new UsageException(option + ": '" + Text.printable(text) + "' is not the height of a block");
+        }
+        return text == null
+                ? List.of()
+                : Arrays.stream(text.split("\\.", -1)).map(Long::valueOf).toList();
+    }
+}

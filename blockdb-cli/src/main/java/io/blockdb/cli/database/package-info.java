@@ -1,5 +1,0 @@
-/** A database as the commands use it, in a directory of this machine or on a server. */
-@NullMarked
-package io.blockdb.cli.database;
-
-import org.jspecify.annotations.NullMarked;

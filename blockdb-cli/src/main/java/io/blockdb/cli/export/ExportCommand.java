@@ -1,0 +1,245 @@
+package io.blockdb.cli.export;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.options.AtOption;
+import io.blockdb.cli.options.AttachedValueCheck;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.KeyRangeOptions;
+import io.blockdb.cli.options.TableOption;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.ProgressBar;
+import io.blockdb.cli.prove.SigningSource;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.IndexBehindException;
+import io.blockdb.db.KeyRange;
+import io.blockdb.imports.rows.DataFormat;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Moment;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+
+/** {@code export}: writes tables, keys and values in a form that {@code import} reads. */
+@Command(
+        name = "export",
+        description = "Write tables, keys and values to a file or a pipe, for 'import'.",
+        footer = {
+            "",
+            "Writes all tables as they are at one moment, even if others write meanwhile: how each table was",
+            "created, and each key with its newest value. Deleted and expired keys are left out. So are keys",
+            "whose value was erased, and standard error says how many. The history stays in the ledger.",
+            "",
+            "The format is jsonl, csv (type,table,key,value,encoding,expires_at) or tsv. Without --format, the",
+            "ending of the file sets it: .csv or .tsv, also before .gz. Anything else is jsonl. Keys and values",
+            "that are not UTF-8 are written as base64, and the field encoding says so. The file gets its name",
+            "only when it is complete. If the index is missing, the ledger is read instead, and the keys are in",
+            "the order of writing.",
+            "",
+            "A spreadsheet treats values that begin with = + - @ as formulas, and may run them. Open only files",
+            "written with --for-spreadsheet there. They have an apostrophe before such a value, unless it is a",
+            "negative number. They are CSV for people, with a byte-order mark and CRLF. 'import' does not",
+            "recognize them as an export.",
+            "",
+            "--proofs writes the whole ledger instead: headers, entries, values, keys and a signed checkpoint, in",
+            "one file. 'check' verifies it years from now with only the public key (docs/proof-export.md).",
+            "A new checkpoint is signed unless the newest one covers every block.",
+            "",
+            "Examples:",
+            "  blockdb-cli export --output backup.jsonl.gz",
+            "  blockdb-cli export --table customers --prefix CH/ --format csv | head",
+            "  blockdb-cli export --at 1200 --output as-it-was.csv",
+            "  blockdb-cli export --table customers --for-spreadsheet --output customers.csv",
+            "  blockdb-cli export | blockdb-cli -d copy import -",
+            "  blockdb-cli export --proofs ledger.proofs.gz"
+        })
+public final class ExportCommand extends BaseCommand {
+    @Option(
+            names = {"-t", "--table"},
+            paramLabel = TableOption.LABEL,
+            preprocessor = AttachedValueCheck.class,
+            description = "Only this table; default: all.")
+    private @Nullable String table;
+
+    @Mixin
+    private KeyRangeOptions keys;
+
+    @Option(
+            names = "--at",
+            paramLabel = "HEIGHT",
+            converter = AtOption.Converter.class,
+            description = "Export the tables as they were at this height, time, or cut of shards.")
+    private @Nullable AtOption at;
+
+    @Option(
+            names = "--format",
+            paramLabel = "FORMAT",
+            completionCandidates = Formats.class,
+            description = "jsonl, csv or tsv; default: by the file's ending.")
+    private @Nullable DataFormat outputFormat;
+
+    /** The formats that an export can write. */
+    static final class Formats implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return List.of("jsonl", "csv", "tsv").iterator();
+        }
+    }
+
+    @Option(
+            names = "--for-spreadsheet",
+            description = "Write CSV that is safe to open in a spreadsheet; not for 'import'.")
+    private boolean forSpreadsheet;
+
+    @Option(
+            names = {"-o", "--output"},
+            preprocessor = AttachedValueCheck.class,
+            paramLabel = "FILE",
+            description = "The file; - is standard output (default). A name that ends in .gz is compressed.")
+    private String file = "-";
+
+    @Option(names = "--force", description = "Replace an existing file.")
+    private boolean force;
+
+    @Option(
+            names = "--proofs",
+            paramLabel = "FILE",
+            description = "Write the ledger with all its proofs to this file; - and .gz work as for --output.")
+    private @Nullable String proofs;
+
+    @Override
+    public Integer call() throws IOException {
+        if (proofs != null) {
+            return exportProofs(proofs);
+        }
+        if (OutputFormat.named(file) != null || file.isEmpty()) {
+            throw new UsageException("--output names the file; use --format %s to set the format"
+                    .formatted(DataFormat.JSONL.toString().equals(file) ? "jsonl" : "csv"));
+        }
+        DataFormat format = DataFormat.of(outputFormat, file);
+        if (format == DataFormat.XLSX) {
+            throw new UsageException("export writes no workbook: --for-spreadsheet writes CSV that Excel opens");
+        }
+        if (forSpreadsheet && (format == DataFormat.TSV || outputFormat == DataFormat.JSONL)) {
+            throw new UsageException("--for-spreadsheet writes CSV, not " + format);
+        }
+        TableName only = table == null ? null : TableNames.parse(table);
+        if (only != null && only.isSystem()) {
+            throw new UsageException("--table " + table + ": system tables are not exported; 'scan' prints them");
+        }
+        KeyRange range = keys.range();
+        ExportTarget.check("--output", file, force);
+        return database().reading(db -> {
+            try (ExportTarget target = ExportTarget.open("--output", file, force, out())) {
+                ExportRowWriter rows =
+                        forSpreadsheet ? ExportRowWriter.forSpreadsheet(target.out()) : ExportRowWriter.of(format, target.out());
+                return export(db, only, range, target, rows);
+            }
+        });
+    }
+
+    private int exportProofs(String to) throws IOException {
+        for (OptionSpec given : spec().commandLine().getParseResult().matchedOptions()) {
+            if (!given.inherited()
+                    && !given.longestName().equals("--proofs")
+                    && !given.longestName().equals("--force")) {
+                throw new UsageException(
+                        "--proofs writes the whole ledger, so it cannot be used with " + given.longestName());
+            }
+        }
+        root().requireDirectory(
+                        "--proofs",
+                        "export from a backup, or where the directory is; with shards, from each shard-N in a backup");
+        ExportTarget.check("--proofs", to, force);
+        Checkpoint checkpoint = new SigningSource(database(), messages()).checkpoint();
+        return database().reading(database -> {
+            BlockDb db = EmbeddedDatabase.engine(database);
+            boolean shown = !to.equals("-") || !session().streams().outIsTerminal();
+            long entries;
+            try (ExportTarget target = ExportTarget.open("--proofs", to, force, out());
+                    ProgressBar bar = new ProgressBar(session(), "Exporting", shown)) {
+                entries = db.exportProofs(checkpoint, target.out(), (done, total) -> {
+                    if (shown && bar.due()) {
+                        bar.showWithTimeLeft(done, total, CountFormat.format(done, "block"));
+                    }
+                });
+                target.complete();
+            }
+            long behind = database.now().cut().height(0) + 1 - checkpoint.treeSize();
+            if (behind > 0) {
+                messages()
+                        .note(CountFormat.format(behind, "block") + " left out because the checkpoint does not cover "
+                                + (behind == 1 ? "it" : "them"));
+            }
+            if (!to.equals("-")) {
+                out().line("Exported %s of %s with their proofs to %s"
+                        .formatted(
+                                CountFormat.format(entries, "entry"),
+                                CountFormat.format(checkpoint.treeSize(), "block"),
+                                Text.printable(to)));
+            }
+            return ExitCode.DONE;
+        });
+    }
+
+    private int export(Database db, @Nullable TableName only, KeyRange range, ExportTarget target, ExportRowWriter rows)
+            throws IOException {
+        Moment snapshot = AtOption.of(db, at);
+        boolean shown = !file.equals("-") || !session().streams().outIsTerminal();
+        Exporter exporter;
+        try (ProgressBar bar = new ProgressBar(session(), "Exporting", shown)) {
+            exporter = new Exporter(snapshot, only, range, rows, shown ? bar : null);
+            if (indexed(snapshot)) {
+                exporter.fromIndex();
+            } else {
+                exporter.fromLedger(EmbeddedDatabase.engine(db));
+            }
+        }
+        if (only != null && exporter.tables() == 0) {
+            messages().error("there is no table '" + only + "'");
+            return ExitCode.NO;
+        }
+        target.complete();
+        if (exporter.erased() > 0) {
+            messages()
+                    .note("%s left out: the %s erased"
+                            .formatted(
+                                    CountFormat.format(exporter.erased(), "key"),
+                                    exporter.erased() == 1 ? "value was" : "values were"));
+        }
+        Cut cut = snapshot.cut();
+        if (!file.equals("-")) {
+            out().line("Exported %s of %s as of %s to %s"
+                    .formatted(
+                            CountFormat.format(exporter.rows(), "key"),
+                            CountFormat.format(exporter.tables(), "table"),
+                            cut.hasShards() ? "cut " + cut : "block " + CountFormat.format(cut.height(0)),
+                            Text.printable(file)));
+        } else if (cut.hasShards()) {
+            messages().note("exported all shards as of cut " + cut);
+        }
+        return ExitCode.DONE;
+    }
+
+    private boolean indexed(Moment snapshot) throws IOException {
+        try {
+            snapshot.tables(false);
+            return true;
+        } catch (IndexBehindException e) {
+            messages().note("the index is missing or far behind, so the ledger is read instead");
+            return false;
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package io.blockdb.cli.export;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.LiveEntryScan;
+import io.blockdb.cli.output.ProgressBar;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.LedgerEntries;
+import io.blockdb.db.Revision;
+import io.blockdb.db.TableInfo;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.Moment;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
+import io.blockdb.text.CountFormat;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the content of an export: first how the tables were created, then their entries.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class Exporter {
+    private final Moment snapshot;
+    private final @Nullable TableName only;
+    private final KeyRange range;
+    private final ExportRowWriter rows;
+    private final @Nullable ProgressBar bar;
+
+    private long tables;
+    private long written;
+    private long bytes;
+    private long erased;
+
+    /**
+     * @param only the table to export; null: all tables
+     * @param bar shows the progress; null: no progress is shown
+     */
+    public Exporter(
+            Moment snapshot, @Nullable TableName only, KeyRange range, ExportRowWriter rows, @Nullable ProgressBar bar) {
+        this.snapshot = snapshot;
+        this.only = only;
+        this.range = range;
+        this.rows = rows;
+        this.bar = bar;
+    }
+
+    /** Tables that were written. */
+    long tables() {
+        return tables;
+    }
+
+    /** Entries that were written. */
+    long rows() {
+        return written;
+    }
+
+    /** Entries that were left out because their values were erased. */
+    long erased() {
+        return erased;
+    }
+
+    /** Reads the index. The entries of each table are in the order of their keys. */
+    public void fromIndex() throws IOException {
+        List<TableInfo> infos = snapshot.tables(false).stream()
+                .map(Moment.Table::info)
+                .filter(info -> only == null || info.name().equals(only))
+                .toList();
+        begin(infos);
+        for (TableInfo info : infos) {
+            byte[] name = ExportRowWriter.utf8(info.name());
+            try (ScanCursor entries = snapshot.scan(StoreScan.of(info.name(), range, EntryDetail.VALUE))) {
+                while (entries.next()) {
+                    Revision revision = entries.entry().revision();
+                    write(name, revision.key(), revision.value(), revision.expiresAt());
+                }
+            }
+        }
+    }
+
+    /** Reads the ledger. The entries are in the order in which they were written. */
+    void fromLedger(BlockDb db) throws IOException {
+        LiveEntryScan survey = LiveEntryScan.of(db, snapshot.entries());
+        begin(survey.tables(only));
+        try (LedgerEntries entries = db.ledgerEntries(snapshot.entries())) {
+            while (entries.next()) {
+                if ((only == null || entries.table().equals(only))
+                        && range.contains(entries.key())
+                        && survey.isLive(entries)) {
+                    byte[] value = survey.isErased(entries) ? null : entries.value();
+                    write(ExportRowWriter.utf8(entries.table()), entries.key(), value, entries.expiresAt());
+                }
+            }
+        }
+    }
+
+    private void begin(List<TableInfo> infos) throws IOException {
+        rows.begin();
+        for (TableInfo info : infos) {
+            if (info.declared()) {
+                rows.table(info);
+            }
+        }
+        tables = infos.size();
+    }
+
+    private void write(byte[] table, byte[] key, byte @Nullable [] value, long expiresAt) throws IOException {
+        if (value == null) {
+            erased++;
+            return;
+        }
+        rows.entry(table, key, value, expiresAt);
+        written++;
+        bytes += key.length + value.length;
+        if (bar != null && bar.due()) {
+            bar.show(bytes, 0, CountFormat.format(written, "key"));
+        }
+    }
+}

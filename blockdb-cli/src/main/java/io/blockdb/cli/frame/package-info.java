@@ -1,5 +1,0 @@
-/** What all commands share: their base class, the session, and the common options. */
-@NullMarked
-package io.blockdb.cli.frame;
-
-import org.jspecify.annotations.NullMarked;

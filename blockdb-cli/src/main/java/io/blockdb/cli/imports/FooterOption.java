@@ -1,0 +1,39 @@
+package io.blockdb.cli.imports;
+
+import io.blockdb.imports.rows.FileOptions;
+import java.util.Map;
+import java.util.Stack;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+
+/** {@code --skip-footer}, with or without a number of rows. */
+final class FooterOption {
+    /** Keeps the parser from taking the name of the file for the number of rows. */
+    @SuppressWarnings("JdkObsolete") // the parser passes a Stack
+    static final class NumberPreprocessor implements IParameterPreprocessor {
+        @Override
+        public boolean preprocess(Stack<String> words, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+            boolean attached = "=".equals(info.get("separator"));
+            if (!attached && (words.isEmpty() || !words.peek().matches("-?[0-9]+"))) {
+                words.push(FileOptions.RECOGNIZED);
+            }
+            return false;
+        }
+    }
+
+    @Option(
+            names = "--skip-footer",
+            paramLabel = "ROWS",
+            arity = "0..1",
+            preprocessor = NumberPreprocessor.class,
+            description = "Leave out what looks like a total or a footer, or this many rows at the end.")
+    private @Nullable String rows;
+
+    @Nullable
+    String rows() {
+        return rows;
+    }
+}

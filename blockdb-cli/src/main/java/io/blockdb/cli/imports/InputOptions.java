@@ -1,0 +1,120 @@
+package io.blockdb.cli.imports;
+
+import io.blockdb.imports.rows.DataFormat;
+import io.blockdb.imports.rows.FileOptions;
+import io.blockdb.imports.rows.TypeOptions;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options for the format of an imported file, and for the fields that are its key and value. */
+final class InputOptions {
+    @Option(
+            names = "--format",
+            paramLabel = "FORMAT",
+            description = "jsonl, csv, tsv or xlsx; default: by the file's ending.")
+    private @Nullable DataFormat inputFormat;
+
+    @Option(
+            names = "--sheet",
+            paramLabel = "NAME",
+            description = "The sheet of a workbook, by name or number; default: the only one.")
+    private @Nullable String sheet;
+
+    @Option(
+            names = "--array",
+            paramLabel = "FIELD",
+            description = "The array that has the rows, if a JSON object is around them.")
+    private @Nullable String array;
+
+    @Option(
+            names = "--key",
+            paramLabel = "FIELD",
+            description = "The field that is the key; a.b is the field b in the object a.")
+    private @Nullable String keyField;
+
+    @Option(
+            names = "--key-template",
+            paramLabel = "TEMPLATE",
+            description = "A key of several fields, such as 'order/{year}/{id}'; {{ is a brace.")
+    private @Nullable String keyTemplate;
+
+    @Option(names = "--value", paramLabel = "FIELD", description = "The field that is the value; default: all fields.")
+    private @Nullable String valueField;
+
+    @Option(
+            names = "--separator",
+            paramLabel = "CHAR",
+            description = "The character between two columns, or tab; default: recognized.")
+    private @Nullable String separator;
+
+    @Option(
+            names = "--encoding",
+            paramLabel = "NAME",
+            description = "The encoding of the text, such as windows-1252; default: UTF-8 or UTF-16.")
+    private @Nullable String encoding;
+
+    @Option(
+            names = "--header-line",
+            paramLabel = "LINE",
+            description =
+                    "The line with the names of the columns; default: the first line that has the columns you name.")
+    private @Nullable Long headerLine;
+
+    @Option(
+            names = "--columns",
+            paramLabel = "NAMES",
+            description = "The names of the columns, as in id,text,amount, for a file without a header.")
+    private @Nullable String columns;
+
+    @Option(
+            names = "--pad",
+            description = "Treat missing cells at the end of a row as empty, and ignore further empty ones.")
+    private boolean pad;
+
+    @Option(
+            names = "--escapes",
+            description = "Treat \\t, \\n, \\r and \\\\ in cells as escapes, and quotes as ordinary characters.")
+    private boolean escapes;
+
+    @Option(
+            names = "--type",
+            paramLabel = "COLUMN=TYPE",
+            description = "Store a column as a number, a date or, by default, as text. Repeat it for each column.")
+    private List<String> types = new ArrayList<>();
+
+    @Option(names = "--decimal-comma", description = "Numbers are written as 1.234,50.")
+    private boolean decimalComma;
+
+    @Option(names = "--decimal-point", description = "Numbers are written as 1,234.50.")
+    private boolean decimalPoint;
+
+    @Option(
+            names = "--date-format",
+            paramLabel = "PATTERN",
+            description = "How dates are written, such as dd.MM.yyyy, MM/dd/yy or dd-MMM-yyyy.")
+    private @Nullable String dateFormat;
+
+    @Mixin
+    private FooterOption footer;
+
+    FileOptions given() {
+        return new FileOptions(
+                inputFormat,
+                keyField,
+                keyTemplate,
+                valueField,
+                separator,
+                encoding,
+                headerLine,
+                columns,
+                pad,
+                escapes,
+                new TypeOptions(types, decimalComma, decimalPoint, dateFormat),
+                footer.rows(),
+                sheet,
+                array);
+    }
+}

@@ -1,0 +1,194 @@
+package io.blockdb.cli.options;
+
+import io.blockdb.cli.output.Cancellation;
+import io.blockdb.io.Windows;
+import io.blockdb.text.Version;
+import io.blockdb.text.WindowsArguments;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Servers that a demo starts on this machine. They run in a temporary directory, and end with this program.
+ *
+ * <p>Threading: {@link #close} may be called from any thread, the rest from one.
+ */
+public final class DemoServers implements AutoCloseable {
+    /** The only address on which they listen. */
+    public static final String HOST = "127.0.0.1";
+
+    private static final long STOP_SECONDS = 10;
+    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** What a server prints once it takes requests. */
+    private static final Pattern LISTENING = Pattern.compile("BlockDB server listening on (\\S+)\\R");
+
+    /** A server that was started. */
+    public record Server(String name, Process process, Path log) {}
+
+    private final Cancellation cancellation;
+    private final Path directory;
+    private final List<Server> servers = new ArrayList<>();
+    private final Thread atExit = new Thread(this::close, "blockdb-demo-end");
+    private boolean closed;
+
+    public DemoServers(Cancellation cancellation) throws IOException {
+        this.cancellation = cancellation;
+        this.directory = Files.createTempDirectory("blockdb-demo-");
+        // Unless Chronicle finds this in a server's working directory, it leaves one among the temporary files.
+        Files.createDirectory(directory.resolve("target"));
+        Runtime.getRuntime().addShutdownHook(atExit);
+    }
+
+    /** The temporary directory. */
+    public Path directory() {
+        return directory;
+    }
+
+    /** Whether a server could listen on a port. */
+    public static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            return true;
+        } catch (IOException taken) {
+            return false;
+        }
+    }
+
+    /** Throws if the port is taken. */
+    public static void checkFree(int port) throws IOException {
+        if (!isFree(port)) {
+            throw new IOException("port " + port + " is taken; choose another with --port");
+        }
+    }
+
+    /**
+     * Starts a server, and returns before it serves.
+     *
+     * @param settings its environment variables
+     * @throws IOException if there is no server beside this program
+     */
+    public synchronized Server start(String name, int heapMegabytes, Map<String, String> settings, String... arguments)
+            throws IOException {
+        if (closed) {
+            throw new IOException("the demo has ended");
+        }
+        List<String> words = new ArrayList<>(List.of("--host", HOST));
+        words.addAll(List.of(arguments));
+        Path log = directory.resolve(name + ".log");
+        ProcessBuilder builder = new ProcessBuilder()
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectInput(ProcessBuilder.Redirect.DISCARD.file())
+                .redirectOutput(log.toFile());
+        // The user's settings are meant for another server.
+        builder.environment().keySet().removeIf(key -> key.startsWith("BLOCKDB_") && !key.startsWith("BLOCKDB_JAVA"));
+        builder.environment().put("BLOCKDB_CDS", "use"); // Making a class archive would delay the first page.
+        builder.environment().putIfAbsent("BLOCKDB_JAVA_OPTS", "-Xmx" + heapMegabytes + "m");
+        builder.environment().putAll(settings);
+        if (Windows.IS_HOST) {
+            // Not the launcher, because ending cmd.exe would leave the server running.
+            Path java = Path.of(System.getProperty("java.home"), "bin", "java.exe");
+            String jar = installed("blockdb-server-" + Version.number() + ".jar");
+            builder.command(java.toString(), "-Xmx" + heapMegabytes + "m", "-Dfile.encoding=UTF-8", "-jar", jar);
+            builder.environment().put(WindowsArguments.VARIABLE, WindowsArguments.join(words));
+        } else {
+            builder.command(installed("../bin/blockdb-server")).command().addAll(words);
+        }
+        Server server = new Server(name, builder.start(), log);
+        servers.add(server);
+        return server;
+    }
+
+    /** A file of the server, by its path from this program's jar. */
+    private static String installed(String file) throws IOException {
+        try {
+            Path jar = Path.of(DemoServers.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
+            Path server = jar.resolveSibling(file).normalize();
+            if (Files.isRegularFile(server)) {
+                return server.toString();
+            }
+            throw new IOException("there is no server to start: " + server + " is missing");
+        } catch (URISyntaxException e) {
+            throw new IOException("the folder of this program is not known", e);
+        }
+    }
+
+    /**
+     * Waits until a server takes requests, and returns its address.
+     *
+     * @throws IOException if any server has ended, with what it said
+     */
+    public String awaitUrl(Server server) throws IOException {
+        while (true) {
+            for (Server any : servers) {
+                if (!any.process().isAlive()) {
+                    throw new IOException(any.name() + " has ended: "
+                            + Files.readString(any.log()).strip());
+                }
+            }
+            Matcher listening = LISTENING.matcher(Files.readString(server.log()));
+            if (listening.find()) {
+                return "http://" + listening.group(1);
+            }
+            cancellation.pause(LOOK_NANOS);
+        }
+    }
+
+    /** Waits until all servers have ended. */
+    public void awaitEnd() {
+        while (servers.stream().anyMatch(server -> server.process().isAlive())) {
+            cancellation.pause(LOOK_NANOS);
+        }
+    }
+
+    /** Ends the servers and deletes the temporary directory. */
+    @Override
+    public synchronized void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        servers.forEach(server -> server.process().destroy());
+        for (Server server : servers) {
+            try {
+                if (!server.process().waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+                    server.process().destroyForcibly().waitFor();
+                }
+            } catch (InterruptedException e) {
+                server.process().destroyForcibly();
+                Thread.currentThread().interrupt();
+            }
+        }
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("the data of the demo could not be deleted: " + directory, e);
+        }
+        try {
+            Runtime.getRuntime().removeShutdownHook(atExit);
+        } catch (IllegalStateException exiting) {
+            return; // The hook is running.
+        }
+    }
+}

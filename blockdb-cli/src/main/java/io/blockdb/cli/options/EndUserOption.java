@@ -1,0 +1,31 @@
+package io.blockdb.cli.options;
+
+import io.blockdb.base.Author;
+import io.blockdb.text.UsageException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The end user on whose behalf a command writes. */
+public final class EndUserOption {
+    @Option(
+            names = "--on-behalf-of",
+            paramLabel = "USER",
+            description = "Record this end user beside the author. It can never be erased, so prefer an id to a name.")
+    private @Nullable String endUser;
+
+    @Option(
+            names = "--reference",
+            paramLabel = "TEXT",
+            description = "With --on-behalf-of: also record this, such as the number of a ticket.")
+    private @Nullable String reference;
+
+    /** The end user and the reference; {@link Author#NONE} without these options. */
+    public Author author() {
+        try {
+            return Author.requested(endUser, reference);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(
+                    (reference == null ? "--on-behalf-of: " : "--on-behalf-of, --reference: ") + e.getMessage());
+        }
+    }
+}

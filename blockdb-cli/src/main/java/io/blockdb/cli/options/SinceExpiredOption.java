@@ -1,0 +1,19 @@
+package io.blockdb.cli.options;
+
+import io.blockdb.text.UsageException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The option that shows a past state as it was. */
+public final class SinceExpiredOption {
+    @Option(names = "--since-expired", description = "With --at: also the entries that have expired since.")
+    private boolean given;
+
+    /** The value of {@code --at} together with this option. */
+    public @Nullable AtOption with(@Nullable AtOption at) {
+        if (given && at == null) {
+            throw new UsageException("--since-expired needs --at");
+        }
+        return at == null ? null : new AtOption(at.isTime(), at.moment(), at.cut(), given);
+    }
+}

@@ -1,0 +1,98 @@
+package io.blockdb.cli.options;
+
+import io.blockdb.base.Spelling;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.StreamSupport;
+import picocli.CommandLine;
+import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** Suggests what the user may have meant by an unknown word. */
+public final class TypoSuggestions {
+    private TypoSuggestions() {}
+
+    /** The message for the first of the unmatched arguments. */
+    public static String message(CommandLine command, List<String> unmatched) {
+        String word = unmatched.get(0);
+        List<String> known = new ArrayList<>();
+        String kind;
+        if (word.length() > 1 && word.startsWith("-")) {
+            kind = "unknown option '" + word + "'";
+            for (OptionSpec option : command.getCommandSpec().options()) {
+                known.addAll(List.of(option.names()));
+            }
+            known.addAll(ConnectionSettings.names()); // a command has these options only if an argument names one
+        } else if (command.getSubcommands().isEmpty()) {
+            return "unexpected argument '" + word + "'";
+        } else {
+            kind = "unknown command '" + word + "'";
+            known.addAll(command.getSubcommands().keySet());
+        }
+        String nearest = Spelling.nearest(word, known);
+        if (nearest != null) {
+            return kind + " (did you mean '" + nearest + "'?)";
+        }
+        return kind + (word.startsWith("-") ? " (put -- before a key or value that begins with -)" : "");
+    }
+
+    /**
+     * Rewrites a message of the parser in the style of the other messages: it begins in lower case, and choices are
+     * written as they are typed.
+     */
+    public static String reword(String message) {
+        String text = message.strip()
+                .replaceAll("\\.$", "")
+                .replaceAll("' is not an? (int|long)$", "' is not a whole number");
+        int choices = text.indexOf(" (case-insensitive)");
+        if (choices > 0) {
+            int begin = text.lastIndexOf('[', choices);
+            text = text.substring(0, begin)
+                    + text.substring(begin, choices).toLowerCase(Locale.ROOT)
+                    + text.substring(choices + " (case-insensitive)".length());
+        }
+        return text.isEmpty() ? text : Character.toLowerCase(text.charAt(0)) + text.substring(1);
+    }
+
+    /** Adds a suggestion to the message for an invalid choice, if a valid one is similar. */
+    public static String suggest(String message, ParameterException e) {
+        // The parser takes no command's name as a value, so that an empty variable after -d cannot swallow the command.
+        Matcher command =
+                Pattern.compile("'--data-dir' but found '([a-z][a-z-]*)'").matcher(message);
+        if (command.find()) {
+            return message + " (for a directory with the name of a command, write './" + command.group(1) + "')";
+        }
+        if (e.getArgSpec() == null || e.getValue() == null || e.getArgSpec().completionCandidates() == null) {
+            return message;
+        }
+        String nearest = Spelling.nearest(
+                e.getValue(),
+                StreamSupport.stream(e.getArgSpec().completionCandidates().spliterator(), false)
+                        .toList());
+        return nearest == null ? message : message + " (did you mean '" + nearest + "'?)";
+    }
+
+    /**
+     * The index of the argument that caused the error; the number of arguments if one is missing at the end; -1 if no
+     * single argument is the cause.
+     */
+    public static int index(ParameterException e, String... arguments) {
+        String word = e instanceof UnmatchedArgumentException unmatched
+                ? unmatched.getUnmatched().get(0)
+                : e.getValue();
+        if (e instanceof MissingParameterException) {
+            return arguments.length;
+        }
+        for (int i = arguments.length - 1; word != null && i >= 0; i--) {
+            if (arguments[i].equals(word) || (arguments[i].startsWith("--") && arguments[i].endsWith("=" + word))) {
+                return i;
+            }
+        }
+        return -1;
+    }
+}

@@ -1,0 +1,44 @@
+package io.blockdb.cli.options;
+
+import io.blockdb.base.Spelling;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.output.ErrorOutput;
+import io.blockdb.db.TableInfo;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** Reports a table that does not exist, and suggests a similar name. */
+public final class UnknownTable {
+    private UnknownTable() {}
+
+    /** Prints a note if the table does not exist. The default table and system tables are never reported. */
+    public static void note(Database db, TableName name, ErrorOutput messages) throws IOException {
+        complaint(db, name).ifPresent(messages::note);
+    }
+
+    /** Fails where {@link #note} prints. This is for a command whose empty answer would pass for a check. */
+    public static void refuse(Database db, TableName name) throws IOException {
+        Optional<String> complaint = complaint(db, name);
+        if (complaint.isPresent()) {
+            throw new IOException(complaint.get());
+        }
+    }
+
+    private static Optional<String> complaint(Database db, TableName name) throws IOException {
+        if (name.isSystem() || name.equals(TableName.DEFAULT)) {
+            return Optional.empty();
+        }
+        List<String> known = db.tables().stream()
+                .map(TableInfo::name)
+                .map(TableName::toString)
+                .toList();
+        if (known.contains(name.toString())) {
+            return Optional.empty();
+        }
+        String nearest = Spelling.nearest(name.toString(), known);
+        return Optional.of(
+                "there is no table '" + name + "'" + (nearest == null ? "" : " (did you mean '" + nearest + "'?)"));
+    }
+}

@@ -1,5 +1,0 @@
-/** Signing, receipts and verification. */
-@NullMarked
-package io.blockdb.cli.proofs;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,108 @@
+package io.blockdb.cli.prove;
+
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.evidence.Evidence;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code key}: prints the verifier keys. */
+@Command(
+        name = "key",
+        description = "Print the verifier keys, or change the key that signs.",
+        subcommands = KeyRotateCommand.class,
+        synopsisSubcommandLabel = "[rotate]",
+        footer = {
+            "",
+            "Prints a line for each key that signs or has signed for this ledger, oldest first. 'check'",
+            "takes these keys as --key, on separate lines or joined by commas. --output table shows which keys",
+            "still sign, and their fingerprints. With shards, it prints the keys of all ledgers in their order.",
+            "If a member of a cluster has several keys, the keys of each member form a paragraph, so that",
+            "--threshold counts the member once.",
+            "",
+            "Examples:",
+            "  blockdb-cli key",
+            "  blockdb-cli key --output json",
+            "  blockdb-cli key rotate"
+        })
+public final class KeyCommand extends BaseCommand {
+    private static final List<Column> COLUMNS = List.of(
+            Column.text("key_id", "ID"),
+            Column.text("state", "STATE"),
+            Column.text("node", "NODE"),
+            Column.number("height", "ADDED"),
+            Column.number("retired_at_height", "RETIRED"),
+            Column.text("vkey", "VERIFIER KEY"),
+            Column.text("fingerprint", "FINGERPRINT"));
+
+    @Mixin
+    private LedgerOption ledger;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return RECORDS;
+    }
+
+    /** Prints only the keys, so that they can be copied, on a terminal as well. */
+    @Override
+    protected OutputFormat usualFormat() {
+        return OutputFormat.RAW;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        List<LedgerKey> keys = new ArrayList<>();
+        for (DatabaseProvider source : ledger.all(database())) {
+            keys.addAll(source.reading(db -> db.proofs().keys()));
+        }
+        if (format == OutputFormat.RAW) {
+            print(keys);
+            return ExitCode.DONE;
+        }
+        try (Rows rows = Rows.of(format, session(), COLUMNS)) {
+            for (LedgerKey key : keys) {
+                rows.add(
+                        key.key().keyId(),
+                        key.active() ? "active" : "retired",
+                        key.node(),
+                        key.height(),
+                        key.active() ? null : key.retiredAtHeight(),
+                        key.key().toString(),
+                        Evidence.fingerprint(key.key()));
+            }
+        }
+        return ExitCode.DONE;
+    }
+
+    /** A line for each key. Empty lines separate the signers only if a line is not enough for one of them. */
+    private void print(List<LedgerKey> keys) throws IOException {
+        Map<String, List<LedgerKey>> signers = new LinkedHashMap<>();
+        for (LedgerKey key : keys) {
+            signers.computeIfAbsent(key.key().origin() + " " + key.node(), unused -> new ArrayList<>())
+                    .add(key);
+        }
+        boolean paragraphs = signers.size() < keys.size()
+                && keys.stream().map(LedgerKey::node).distinct().count() > 1;
+        boolean first = true;
+        for (List<LedgerKey> paragraph : paragraphs ? signers.values() : List.of(keys)) {
+            if (!first) {
+                out().line("");
+            }
+            first = false;
+            for (LedgerKey key : paragraph) {
+                out().line(key.key().toString());
+            }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package io.blockdb.cli.prove;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.RemoteShards;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The option that chooses one ledger of a cluster with shards. */
+public final class LedgerOption {
+    @Option(
+            names = "--ledger",
+            paramLabel = "ID",
+            description = "With shards: the id of the ledger, as in its verifier keys.")
+    private @Nullable String written;
+
+    /** The named ledger, or else all of them. */
+    public List<DatabaseProvider> all(DatabaseProvider source) throws IOException {
+        RemoteShards shards = toChooseFrom(source);
+        return shards == null
+                ? List.of(named(source))
+                : IntStream.range(0, shards.layout().count())
+                        .mapToObj(shards::shard)
+                        .toList();
+    }
+
+    /** The named ledger, or else the one that holds a key. */
+    public DatabaseProvider ofKey(DatabaseProvider source, TableName table, byte[] key) throws IOException {
+        RemoteShards shards = toChooseFrom(source);
+        return shards == null ? named(source) : shards.shard(shards.shardOf(table, key));
+    }
+
+    /**
+     * The named ledger, or else the only one.
+     *
+     * @throws UsageException if there are several and none is named
+     */
+    public DatabaseProvider one(DatabaseProvider source) throws IOException {
+        RemoteShards shards = toChooseFrom(source);
+        if (shards != null) {
+            throw new UsageException("this cluster has a ledger for each shard: give --ledger with one of "
+                    + shards.layout().ledgers());
+        }
+        return named(source);
+    }
+
+    private @Nullable RemoteShards toChooseFrom(DatabaseProvider source) throws IOException {
+        return written == null ? RemoteShards.of(source) : null;
+    }
+
+    /** Needs no signature, so that it also works for a ledger that has lost its key. */
+    private DatabaseProvider named(DatabaseProvider source) throws IOException {
+        if (written == null) {
+            return source;
+        }
+        LedgerId wanted;
+        try {
+            wanted = LedgerId.parse(written);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException("--ledger: " + e.getMessage());
+        }
+        RemoteDatabase server = RemoteShards.serverOf(source);
+        DatabaseProvider ledger = server == null ? source : new RemoteDatabaseProvider(server.ledger(wanted, false));
+        if (ledger.reading(db -> db.proofs().keys()).stream()
+                .noneMatch(key -> key.key().origin().ledgerId().equals(wanted))) {
+            throw new UsageException("--ledger: this database is not ledger " + wanted + "; 'key' shows which it is");
+        }
+        return ledger;
+    }
+}

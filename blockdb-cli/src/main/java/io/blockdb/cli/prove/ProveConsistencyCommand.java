@@ -1,0 +1,131 @@
+package io.blockdb.cli.prove;
+
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.check.CheckEvidenceCommand;
+import io.blockdb.cli.check.ProofInput;
+import io.blockdb.cli.check.ProofKind;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteShards;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.evidence.EvidenceChecker;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.SavedText;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code prove-consistency}: proves that the ledger grew out of an older checkpoint. */
+@Command(
+        name = "prove-consistency",
+        description = "Prove that the ledger grew out of an older checkpoint of it.",
+        footer = {
+            "",
+            "Prints old_size, new_size, the proof and the newer checkpoint, for 'check'. Blocks",
+            "written after the newest signed checkpoint are not covered; 'checkpoint' signs them. Exit code",
+            "1: the ledger did not grow out of the older checkpoint. --from and --to also take a receipt or an",
+            "evidence file, and use the checkpoint in it.",
+            "",
+            "Examples:",
+            "  blockdb-cli checkpoint > monday.note",
+            "  blockdb-cli checkpoint > friday.note",
+            "  blockdb-cli prove-consistency --from monday.note > growth.json",
+            "  blockdb-cli prove-consistency --from monday.note --to friday.note"
+        })
+public final class ProveConsistencyCommand extends BaseCommand {
+    @Option(names = "--from", required = true, paramLabel = "FILE", description = "The older checkpoint.")
+    private String from;
+
+    @Option(
+            names = "--to",
+            paramLabel = "FILE",
+            description = "The newer checkpoint; default: the newest that was signed.")
+    private @Nullable String to;
+
+    @Override
+    public Integer call() throws IOException {
+        try {
+            List<Checkpoint> starts = parse("--from", from);
+            List<Checkpoint> ends = to == null ? List.of() : parse("--to", to);
+            Checkpoint older = ofSameLedger(starts, ends);
+            DatabaseProvider source = ledgerOf(older);
+            Checkpoint newer = ends.isEmpty()
+                    ? new SigningSource(source, messages()).checkpoint(older.treeSize())
+                    : ofSameLedger(ends, List.of(older));
+            if (!older.origin().equals(newer.origin())) {
+                messages()
+                        .error("the checkpoints belong to two ledgers, '" + older.origin() + "' and '" + newer.origin()
+                                + "': give two of the same ledger");
+                return ExitCode.NO;
+            }
+            Optional<ConsistencyProof> path = source.reading(db -> prove(db, older, newer));
+            if (path.isEmpty()) {
+                return ExitCode.NO;
+            }
+            GrowthProof proof = new GrowthProof(path.get(), newer.note());
+            proof.verify(older, newer);
+            out().line(proof.toJson());
+            return ExitCode.DONE;
+        } catch (ProofException e) {
+            messages().error(e.reason());
+            return ExitCode.NO;
+        }
+    }
+
+    /** With shards, the checkpoint says which ledger is meant. */
+    private DatabaseProvider ledgerOf(Checkpoint older) throws IOException {
+        DatabaseProvider source = database();
+        RemoteShards shards = RemoteShards.of(source);
+        int shard = shards == null ? -1 : shards.layout().shardOf(older.origin().ledgerId());
+        return shards == null || shard < 0 ? source : shards.shard(shard);
+    }
+
+    /** An evidence file has a checkpoint for each shard. The other file says which one is meant. */
+    private static Checkpoint ofSameLedger(List<Checkpoint> candidates, List<Checkpoint> others) {
+        if (candidates.size() > 1 && others.size() != 1) {
+            throw new UsageException(
+                    "the evidence file covers several shards: give the checkpoint of one of them with --to");
+        }
+        return candidates.stream()
+                .filter(each -> others.stream().anyMatch(other -> other.origin().equals(each.origin())))
+                .findFirst()
+                .orElse(candidates.get(0));
+    }
+
+    private List<Checkpoint> parse(String option, String file) throws IOException, ProofException {
+        try (ProofInput input = new ProofInput(session(), file)) {
+            if (ProofKind.EVIDENCE.matches(input)) {
+                return CheckEvidenceCommand.heads(
+                        EvidenceChecker.checkWithOwnKeys(input.evidence().data()));
+            }
+            return List.of(
+                    ProofKind.RECEIPT.matches(input)
+                            ? Checkpoint.parse(Receipt.parse(input.json()).checkpoint())
+                            : SavedText.checkpoint(SavedText.decode(input.bytes())));
+        } catch (MalformedException e) {
+            throw new UsageException(option + " " + file + ": " + e.getMessage());
+        }
+    }
+
+    /** Returns the proof, or nothing if there is none; then an error was printed. */
+    private Optional<ConsistencyProof> prove(Database db, Checkpoint older, Checkpoint newer) throws IOException {
+        long blocks = db.height() + 1;
+        if (older.treeSize() > newer.treeSize() || newer.treeSize() > blocks) {
+            messages()
+                    .error("the older checkpoint covers " + CountFormat.format(older.treeSize(), "block")
+                            + ", the newer one " + newer.treeSize() + ", and the ledger has " + blocks);
+            return Optional.empty();
+        }
+        return Optional.of(db.proofs().consistency(older.treeSize(), newer.treeSize()));
+    }
+}

@@ -1,0 +1,130 @@
+package io.blockdb.cli.prove;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.options.AtOption;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.TableOption;
+import io.blockdb.cli.options.UnknownTable;
+import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.proof.Receipt;
+import io.blockdb.service.Entry;
+import io.blockdb.service.EntryKey;
+import io.blockdb.text.Encoding;
+import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code receipt}: prints the receipt that proves an entry to others. */
+@Command(
+        name = "receipt",
+        description = "Print the receipt of a key, which proves its entry to others.",
+        footer = {
+            "",
+            "The receipt proves the key's newest entry, which may be a delete, or the entry that --sequence or",
+            "--at selects. --sequence without KEY needs no index. If no signed checkpoint covers the entry, one",
+            "is signed; otherwise the directory is only read. 'check' checks the receipt with the keys",
+            "that 'key' prints. With shards, --sequence without KEY needs --ledger.",
+            "",
+            "Examples:",
+            "  blockdb-cli receipt greeting > greeting.receipt",
+            "  blockdb-cli receipt ada --table users --sequence 4711",
+            "  blockdb-cli receipt --sequence 4711"
+        })
+public final class ReceiptCommand extends BaseCommand {
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "KEY",
+            description = "The key: text, 1 to 64,000 bytes of UTF-8. Needed without --sequence.")
+    private @Nullable String written;
+
+    @Option(
+            names = "--key-encoding",
+            paramLabel = "ENCODING",
+            description = "How KEY is written: text (default), base64 or hex.")
+    private @Nullable Encoding encoding;
+
+    @Mixin
+    private TableOption table;
+
+    @Option(names = "--sequence", paramLabel = "N", description = "The entry with this number.")
+    private @Nullable Long sequence;
+
+    @Option(
+            names = "--at",
+            paramLabel = "HEIGHT",
+            converter = AtOption.Converter.class,
+            description = "The newest entry as of the block of this height, or as of this time.")
+    private @Nullable AtOption at;
+
+    @Mixin
+    private LedgerOption ledger;
+
+    @Mixin
+    private AnchoredCheckpointOptions endorsed;
+
+    @Override
+    public Integer call() throws IOException {
+        if (sequence != null && at != null) {
+            throw new UsageException("--sequence and --at both say which entry: give one of them");
+        }
+        String text = written;
+        if (text == null && (sequence == null || encoding != null)) {
+            throw new UsageException("receipt needs a KEY, or --sequence alone");
+        }
+        byte[] key = text == null
+                ? null
+                : WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", text));
+        TableName name = table.toRead();
+        DatabaseProvider source = key == null ? ledger.one(database()) : ledger.ofKey(database(), name, key);
+        SigningSource.Finder finder = db -> key == null ? EntryKey.of(any(db)) : find(db, name, key);
+        Receipt receipt = endorsed.wanted().any()
+                ? endorsed.receipt(source, finder)
+                : new SigningSource(source, messages()).receipt(finder);
+        if (receipt == null) {
+            return ErrorReport.NOT_FOUND.report(messages());
+        }
+        out().line(receipt.toJson());
+        return ExitCode.DONE;
+    }
+
+    private long any(Database db) throws IOException {
+        long wanted = sequence == null ? -1 : sequence;
+        long entries = db.now().entries();
+        if (wanted >= entries) {
+            db.requireWhole();
+        }
+        if (wanted < 0 || wanted >= entries) {
+            throw new UsageException(
+                    "--sequence " + wanted + ": there is no such entry, the newest has sequence " + (entries - 1));
+        }
+        return wanted;
+    }
+
+    /** The key's entry, or null if there is none. */
+    private @Nullable EntryKey find(Database db, TableName name, byte[] key) throws IOException {
+        long wanted = sequence == null ? -1 : any(db);
+        List<Entry> revisions = Database.history(AtOption.of(db, at), name, key);
+        for (Entry found : revisions) {
+            long number = found.revision().sequence();
+            if (sequence == null || number == wanted) {
+                return new EntryKey(number, name, key);
+            }
+        }
+        if (revisions.isEmpty()) {
+            UnknownTable.note(db, name, messages());
+        } else {
+            messages().note("entry " + wanted + " does not belong to this key; 'history' lists the entries of the key");
+        }
+        return null;
+    }
+}

@@ -1,0 +1,46 @@
+package io.blockdb.cli.prove;
+
+import io.blockdb.io.AtomicOutputFile;
+import io.blockdb.proof.Receipt;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** The file of {@code --receipt}. An existing file is replaced, so that a command can be repeated. */
+public final class ReceiptFile {
+    private ReceiptFile() {}
+
+    /**
+     * Checks the name of the file before a command does anything.
+     *
+     * @throws UsageException if a file cannot have this name
+     */
+    public static void check(@Nullable Path file) {
+        if (file != null && file.toString().equals("-")) {
+            throw new UsageException("--receipt: name a file; 'receipt' prints one to standard output");
+        }
+        check("--receipt", file);
+    }
+
+    /** As {@link #check(Path)}, for the file of another option. */
+    public static void check(String option, @Nullable Path file) {
+        if (file == null) {
+            return;
+        }
+        Path directory = file.toAbsolutePath().getParent();
+        if (file.toString().isEmpty() || file.toString().equals("-") || Files.isDirectory(file)) {
+            throw new UsageException(option + ": '" + file + "' is not the name of a file");
+        }
+        if (directory == null || !Files.isDirectory(directory)) {
+            throw new UsageException(option + ": there is no directory " + directory);
+        }
+    }
+
+    /** Writes a receipt. The file gets its name only when it is complete and on disk. */
+    public static void write(Path file, Receipt receipt) throws IOException {
+        AtomicOutputFile.write(file, (receipt.toJson() + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+}

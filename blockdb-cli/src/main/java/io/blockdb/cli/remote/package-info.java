@@ -1,5 +1,0 @@
-/** A database on a server, reached over HTTP. Loaded only if the user names a server. */
-@NullMarked
-package io.blockdb.cli.remote;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,124 @@
+package io.blockdb.cli.trust;
+
+import io.blockdb.access.Principal;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.TransactionDatabase;
+import io.blockdb.cli.backend.TransactionDatabaseProvider;
+import io.blockdb.cli.check.StateRows;
+import io.blockdb.cli.check.TrustedKeys;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.UnknownTable;
+import io.blockdb.client.AsOf;
+import io.blockdb.client.RefusedException;
+import io.blockdb.client.Verdict;
+import io.blockdb.client.trust.DiffRead;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.RecordChange;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code diff} that ask for receipts or proofs of state, and the read that they ask for. */
+public final class CheckedDiff {
+    @Option(
+            names = "--verified",
+            description = "Derive each change from receipts. That the list is complete is not proved.")
+    private boolean verified;
+
+    @Option(names = "--proved", description = "Also prove that no change is missing. The table must be proved.")
+    private boolean proved;
+
+    @Option(
+            names = "--verifier-key",
+            paramLabel = "VKEY",
+            split = TrustedKeys.SEPARATOR,
+            splitSynopsisLabel = ",",
+            description = "When a proof is checked: the keys that may sign; default: the keys of the last check.")
+    private List<String> verifierKeys = new ArrayList<>();
+
+    /** Whether the answer is checked. */
+    public boolean asked() {
+        return ProvedOptions.asked(verified, proved, verifierKeys);
+    }
+
+    /**
+     * What a read has found besides the records.
+     *
+     * @param gaps what the conditions could not compare
+     */
+    public record Result(Verdict verdict, DiffTotals gaps) {}
+
+    /** Hands on each checked record, with a way to its checked values by their sequences. */
+    public Result run(
+            CliSession session,
+            DatabaseProvider source,
+            @Nullable AsOf from,
+            AsOf to,
+            DiffQuery query,
+            BiConsumer<RecordChange, LongFunction<RecordChange.@Nullable Value>> records)
+            throws IOException {
+        if (source instanceof TransactionDatabaseProvider) {
+            throw TransactionDatabase.refused();
+        }
+        List<VerifierKey> keys = TrustedKeys.parse("--verifier-key", verifierKeys);
+        CheckedDatabase.Work<Result> work = (db, cannotSign) -> {
+            CheckedDatabase checked = new CheckedDatabase(session, db, keys, cannotSign);
+            if (proved) {
+                ProvedRead.prepare(session, db, query.table());
+            }
+            DiffRead read = new DiffRead(
+                    checked.trusted(), from, to, query, session.clock().instant());
+            Consumer<RecordChange> changes =
+                    change -> records.accept(change, sequence -> read.value(change.key(), sequence));
+            Verdict verdict = proved ? read.proved(changes) : read.verified(changes);
+            checked.remember();
+            if (!proved) {
+                UnknownTable.refuse(db, query.table());
+            }
+            return new Result(
+                    query.kinds().contains(RecordChange.Kind.ERASED)
+                            ? CheckedDatabase.noted(session, verdict, Verdict.Caveat.ERASURES)
+                            : CheckedDatabase.noted(session, verdict),
+                    read.gaps());
+        };
+        try {
+            return proved ? source.signing(db -> work.with(db, null)) : CheckedDatabase.reading(source, work);
+        } catch (RuntimeException e) {
+            if (e instanceof RefusedException refused && refused.isMissingMoment()) {
+                throw new UsageException("--from or --to: " + refused.detail());
+            }
+            throw CheckedDatabase.failure(session, e);
+        }
+    }
+
+    /** Says on standard error what is proved, by whom, and what is not. */
+    public void printSummary(CliSession session, DiffQuery query, Verdict verdict) throws IOException {
+        String by = query.authors().isEmpty() ? "" : by(query.authors().get(0));
+        String what = " of table " + Text.printable(query.table() + by) + ", as it is "
+                + StateRows.when(List.copyOf(verdict.heights().values()), -1);
+        String why = verdict.unproved().contains(Verdict.Caveat.GAPS)
+                ? "--where could not compare all values"
+                : proved ? "no proof shows that all erasures are listed" : "the time of a block is not proved";
+        String sentence = (proved ? "These are all such changes" : "Receipts verify these changes") + what;
+        String inPart = session.out().unproved().equals(List.of("sums"))
+                ? "The sums lack unreadable values" + what
+                : "The list may lack changes" + what + ": " + why;
+        CheckedDatabase.print(session, sentence, inPart, verdict);
+    }
+
+    /** Says how an author was understood. Receipts have no names, so a name never finds a principal. */
+    private static String by(String author) {
+        return Principal.isId(author)
+                ? " by the principal " + author + " (not by an end user with this id)"
+                : " with the recorded author or end user '" + author + "' (not by a principal with this name)";
+    }
+}

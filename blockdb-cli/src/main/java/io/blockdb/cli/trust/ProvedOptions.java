@@ -1,0 +1,72 @@
+package io.blockdb.cli.trust;
+
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.check.TrustedKeys;
+import io.blockdb.cli.options.AtOption;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.prove.ReceiptFile;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.text.UsageException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code get}, {@code history} and {@code scan} that ask for receipts or a proof of state. */
+public final class ProvedOptions {
+    @Option(
+            names = "--verified",
+            description = "Check a receipt of each row, and that the ledger continues the last check.")
+    private boolean verified;
+
+    @Option(names = "--proved", description = "Prove that nothing is missing. The table must be proved.")
+    private boolean proved;
+
+    @Option(
+            names = "--proof",
+            paramLabel = "FILE",
+            description = "Like --proved, and write the evidence to this file, for 'check'.")
+    private @Nullable Path file;
+
+    @Option(
+            names = "--verifier-key",
+            paramLabel = "VKEY",
+            split = TrustedKeys.SEPARATOR,
+            splitSynopsisLabel = ",",
+            description = "When a proof is checked: the keys that may sign; default: the keys of the last check.")
+    private List<String> verifierKeys = new ArrayList<>();
+
+    /** Whether the answer is checked. */
+    public boolean asked() {
+        ReceiptFile.check("--proof", file);
+        return asked(verified, isProved(), verifierKeys);
+    }
+
+    static boolean asked(boolean verified, boolean proved, List<String> verifierKeys) {
+        if (verified && proved) {
+            throw new UsageException("--proved proves more than --verified: leave that out");
+        }
+        if (!verifierKeys.isEmpty() && !verified && !proved) {
+            throw new UsageException("--verifier-key needs --verified or --proved");
+        }
+        return verified || proved;
+    }
+
+    /** Whether a proof of state is asked for. */
+    public boolean isProved() {
+        return proved || file != null;
+    }
+
+    /** The read that answers a question. */
+    public ProvedRead read(CliSession session, DatabaseProvider source, StateQuestion question, @Nullable AtOption at) {
+        return new ProvedRead(
+                session,
+                source,
+                TrustedKeys.parse("--verifier-key", verifierKeys),
+                question,
+                AtOption.asOf(at),
+                isProved(),
+                file);
+    }
+}

@@ -1,0 +1,160 @@
+package io.blockdb.cli.trust;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.LedgerId;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.backend.remote.RemoteStore;
+import io.blockdb.cli.check.TrustedKeys;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.EndUserOption;
+import io.blockdb.client.OutcomeUnknownException;
+import io.blockdb.client.ProvedCommit;
+import io.blockdb.client.RefusedException;
+import io.blockdb.client.trust.WriteCheck;
+import io.blockdb.client.wire.TxCalls;
+import io.blockdb.db.Commit;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
+import io.blockdb.service.WriteResult;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options of a command that writes a batch or begins a transaction, and with {@code --verified} proves it. */
+public final class VerifiedWrite {
+    @Option(names = "--verified", description = "Succeed only with the proof that the ledger has what was sent.")
+    private boolean verified;
+
+    @Option(
+            names = "--verifier-key",
+            paramLabel = "VKEY",
+            split = TrustedKeys.SEPARATOR,
+            splitSynopsisLabel = ",",
+            description = "With --verified: the keys that may sign; default: the keys of the last check.")
+    private List<String> verifierKeys = new ArrayList<>();
+
+    @Mixin
+    private EndUserOption endUser;
+
+    /** The end user and the reference of the write. */
+    public Author onBehalfOf() {
+        return endUser.author();
+    }
+
+    /** Whether the write is verified. */
+    public boolean asked() {
+        if (!verified && !verifierKeys.isEmpty()) {
+            throw new UsageException("--verifier-key needs --verified");
+        }
+        return verified;
+    }
+
+    /** Writes a batch. If it is verified, the commit comes from the evidence, and the verdict is printed. */
+    public Commit write(CliSession session, Database db, WriteBatch batch) throws IOException {
+        batch.onBehalfOf(onBehalfOf());
+        if (!asked()) {
+            return db.write(batch);
+        }
+        var store = db.writable();
+        CheckedDatabase checked = checked(session, db);
+        WriteCheck check = check(session, checked);
+        RemoteStore.writes(batch).forEach(check::sent);
+        String id = WriteCheck.newRequestId();
+        WriteResult hint = Task.await(store.write(batch.requestId(id), Runnable::run));
+        ProvedCommit proved;
+        try {
+            proved = check.batch(id, ledger(hint), hint.commit().existing());
+        } catch (OutcomeUnknownException e) {
+            throw CheckedDatabase.unproved(session, e);
+        } catch (RefusedException e) {
+            throw new io.blockdb.db.RefusedException(
+                    io.blockdb.db.RefusedException.Reason.DUPLICATE_KEY, List.of(), e.detail());
+        }
+        return report(session, checked, proved).commit();
+    }
+
+    /** Begins a transaction. If it is verified, its commit is checked, and prints the verdict. */
+    public Tx begin(CliSession session, Database db) throws IOException {
+        if (!asked()) {
+            return Task.await(db.writable().begin(options(null)));
+        }
+        CheckedDatabase checked = checked(session, db);
+        WriteCheck check = check(session, checked);
+        if (!(db instanceof RemoteDatabase server)) {
+            String id = WriteCheck.newRequestId();
+            return new VerifiedTx(Task.await(db.writable().begin(options(id))), id, session, checked, check);
+        }
+        String nonce = WriteCheck.newNonce();
+        TxCalls calls = server.execute(TxCalls.begin(false, nonce, onBehalfOf()));
+        try {
+            WriteCheck.requireFresh(calls.id(), nonce);
+        } catch (RuntimeException e) {
+            throw CheckedDatabase.failure(session, e);
+        }
+        return new VerifiedTx(server.transaction(calls), calls.id(), session, checked, check);
+    }
+
+    private Tx.Options options(@Nullable String id) {
+        return new Tx.Options(id, onBehalfOf().toString(), false, Consistency.LINEARIZABLE);
+    }
+
+    private CheckedDatabase checked(CliSession session, Database db) throws IOException {
+        try {
+            return new CheckedDatabase(session, db, TrustedKeys.parse("--verifier-key", verifierKeys), null);
+        } catch (RuntimeException e) {
+            throw CheckedDatabase.failure(session, e);
+        }
+    }
+
+    private WriteCheck check(CliSession session, CheckedDatabase checked) throws IOException {
+        try {
+            return new WriteCheck(checked.trusted(), onBehalfOf());
+        } catch (RuntimeException e) {
+            throw CheckedDatabase.failure(session, e);
+        }
+    }
+
+    /** Prints the verdict of a write, and returns the place of its first new entry. */
+    static WriteResult report(CliSession session, CheckedDatabase checked, ProvedCommit proved) throws IOException {
+        ProvedCommit.Place place = proved.entries().stream()
+                .filter(each -> !each.existing())
+                .findFirst()
+                .orElse(proved.entries().get(0));
+        print(
+                session,
+                checked,
+                (proved.existing() ? "The ledger had this already" : "The ledger has what was sent") + ", at sequence "
+                        + place.sequence() + " in block " + CountFormat.format(place.height()),
+                proved);
+        Commit commit = new Commit(
+                place.sequence(),
+                proved.entries().size(),
+                place.height(),
+                place.blockHash(),
+                place.timestamp(),
+                proved.existing());
+        return new WriteResult(commit, place.ledger().toString(), proved.transaction());
+    }
+
+    static void print(CliSession session, CheckedDatabase checked, String sentence, ProvedCommit proved)
+            throws IOException {
+        checked.remember();
+        CheckedDatabase.print(
+                session,
+                sentence,
+                "The write is proved only in part",
+                CheckedDatabase.noted(session, proved.verdict()));
+    }
+
+    static @Nullable LedgerId ledger(WriteResult hint) {
+        return hint.ledger().matches("[0-9a-f]{32}") ? LedgerId.parse(hint.ledger()) : null;
+    }
+}

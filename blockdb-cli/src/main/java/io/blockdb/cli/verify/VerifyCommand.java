@@ -1,0 +1,369 @@
+package io.blockdb.cli.verify;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.ShardDirectories;
+import io.blockdb.cli.backend.Verification;
+import io.blockdb.cli.check.TrustedKeys;
+import io.blockdb.cli.options.AttachedValueCheck;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.TableOption;
+import io.blockdb.cli.output.DurationText;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.ProgressBar;
+import io.blockdb.db.RootClaim;
+import io.blockdb.db.ShardReport;
+import io.blockdb.db.VerifyProgress;
+import io.blockdb.db.VerifyReport;
+import io.blockdb.db.VerifyReport.Failure;
+import io.blockdb.db.VerifyScope;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.SavedText;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Encoding;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code verify}: recomputes everything from the bytes on disk. */
+@Command(
+        name = "verify",
+        description = "Recompute every hash on the disk, and check the index.",
+        footer = {
+            "",
+            "Reads from the disk and not from the system's cache; a note says if that was not possible. All",
+            "damage is reported, the first place first. Exit code 1: damage was found; standard error names the",
+            "file, offset, height, table and key. With --quick, --from, --table or --key only a part is checked;",
+            "the output says what was not checked.",
+            "",
+            "--repair rebuilds what is derived from the ledger. Lost blocks can only come from a copy, and only",
+            "blocks that fit those before and after the gap are taken. Without a copy, the command says exactly",
+            "what is lost.",
+            "",
+            "With shards, --url verifies one replica of each, and -d DIR verifies all that are in DIR. --repair",
+            "and --from work on one shard: DIR is shard 0, and DIR/shards/N is shard N.",
+            "",
+            "Examples:",
+            "  blockdb-cli verify",
+            "  blockdb-cli verify --checkpoint remembered.note --verifier-key \"$(cat blockdb.vkey)\"",
+            "  blockdb-cli verify --quick",
+            "  blockdb-cli verify --from 1000",
+            "  blockdb-cli verify --table orders --key order-17",
+            "  blockdb-cli -d /mnt/copy verify --output json",
+            "  blockdb-cli verify --repair --from-backup /mnt/backup"
+        })
+public final class VerifyCommand extends BaseCommand {
+    private static final int FAILURES_SHOWN = 20;
+    /** Signed notes are never longer. */
+    private static final long CHECKPOINT_LENGTH_MAX = 1 << 20;
+
+    @Option(
+            names = "--from",
+            paramLabel = "HEIGHT",
+            description = "Begin at the block of this height; earlier blocks are not checked.")
+    private long from;
+
+    @Option(
+            names = "--quick",
+            description = "Check only headers, chain, tree and checksums, but no entries and no index.")
+    private boolean quick;
+
+    @Option(
+            names = {"-t", "--table"},
+            paramLabel = TableOption.LABEL,
+            preprocessor = AttachedValueCheck.class,
+            description = "Check the entries and the index of one table only.")
+    private @Nullable String table;
+
+    @Option(
+            names = "--key",
+            paramLabel = "KEY",
+            description = "Check one key only, in the table default or that of" + " --table.")
+    private @Nullable String key;
+
+    @Option(
+            names = "--key-encoding",
+            paramLabel = "ENCODING",
+            description = "How KEY is written: text (default), base64 or hex.")
+    private @Nullable Encoding keyEncoding;
+
+    @Option(
+            names = "--checkpoint",
+            paramLabel = "FILE",
+            description = "Compare the ledger with a checkpoint that you kept. Can be given several times.")
+    private List<Path> checkpoints = new ArrayList<>();
+
+    @Option(
+            names = "--verifier-key",
+            paramLabel = "VKEY",
+            split = TrustedKeys.SEPARATOR,
+            splitSynopsisLabel = ",",
+            description = "A key that may have signed the checkpoint; default: the keys that the ledger itself lists.")
+    private List<String> verifierKeys = new ArrayList<>();
+
+    @Option(
+            names = "--repair",
+            description = "Repair what can be repaired. The damaged files are kept in quarantine/, with a report.")
+    private boolean repair;
+
+    @Option(
+            names = "--from-backup",
+            paramLabel = "DIR",
+            description = "With --repair: take lost blocks from this backup, or from any copy of the directory.")
+    private @Nullable Path copy;
+
+    private boolean announced;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        announced = format != OutputFormat.TABLE;
+        checkRepair();
+        VerifyScope scope = scope();
+        Verification found = verifyAll(scope);
+        VerifyReport report = found.total();
+        announce();
+        if (repair) {
+            if (!report.valid()) {
+                out().flush();
+                printReport(report);
+            }
+            VerifyScope whole = VerifyScope.ALL.withClaims(claims());
+            return new RepairRun(root(), copy, format).run(report, () -> verify(whole), this::show);
+        }
+        if (format == OutputFormat.JSON) {
+            VerifyFields.write(report, found.shards(), scope, out());
+        } else {
+            if (report.valid()) {
+                succeed(report, scope);
+            }
+            for (ShardReport shard : found.shards()) {
+                out().line("  " + Text.printable(ShardReport.name(shard.shard(), shard.nodeId())) + ": "
+                        + (shard.report().valid() ? counts(shard.report(), scope) : "DAMAGED"));
+            }
+        }
+        out().flush();
+        if (!report.valid()) {
+            printReport(report);
+        }
+        if (format == OutputFormat.TABLE) {
+            report.notes().forEach(note -> messages().note(Text.printable(note)));
+        }
+        return report.valid() ? ExitCode.DONE : ExitCode.NO;
+    }
+
+    /** Prints the result, and what was not checked. */
+    private void succeed(VerifyReport report, VerifyScope scope) throws IOException {
+        String good = session().style().good("✓");
+        out().line(good
+                + (scope.isWhole()
+                        ? " Blockchain integrity verified successfully"
+                        : " No damage found in the part that was checked"));
+        out().line("  " + counts(report, scope));
+        if (!scope.isWhole()) {
+            out().line("  Not checked: " + String.join("; ", scope.notChecked()));
+        }
+        Path directory = database().directory();
+        if (directory != null
+                && Stream.of("BACKUP", "CHECKPOINT").map(directory::resolve).anyMatch(Files::exists)) {
+            messages().note("only a trial with 'restore --detached' checks all files of a backup");
+        }
+    }
+
+    private static String counts(VerifyReport report, VerifyScope scope) {
+        return "%s, %s, %s read in %s"
+                .formatted(
+                        CountFormat.format(report.blocks(), "block"),
+                        scope.quick() ? "no entries" : CountFormat.format(report.entries(), "entry"),
+                        Sizes.format(report.bytes()),
+                        DurationText.format(report.micros()));
+    }
+
+    private void checkRepair() throws IOException {
+        if (copy != null && !repair) {
+            throw new UsageException("--from-backup needs --repair");
+        }
+        if (repair) {
+            root().requireDirectory("--repair", "stop the server, then repair its directory on its machine");
+        }
+        if (repair && (from > 0 || quick || table != null || key != null)) {
+            throw new UsageException("--repair works on the whole database: leave out the options that verify a part");
+        }
+        Path other = copy;
+        if (other != null && Files.exists(other) && Files.isSameFile(other, root().directory())) {
+            throw new UsageException("--from-backup: " + other + " is the database itself; name another copy of it");
+        }
+        if (repair && session().shared() != null) {
+            throw new UsageException("the session has the database open: leave the session to repair it");
+        }
+    }
+
+    private void printReport(VerifyReport report) {
+        messages().line(messages().style().bad("✗") + " Blockchain integrity verification failed");
+        show(report);
+    }
+
+    private void show(VerifyReport report) {
+        List<Failure> failures = report.failures();
+        for (Failure failure : failures.subList(0, Math.min(FAILURES_SHOWN, failures.size()))) {
+            messages().line("  " + Text.printable(failure.toString()));
+        }
+        long more = failures.size() - FAILURES_SHOWN + report.failuresOmitted();
+        if (more > 0) {
+            messages().line("  and %s more".formatted(CountFormat.format(more)));
+        }
+    }
+
+    /** Prints that verifying has begun. Prints nothing if there is no database, or nothing to verify. */
+    private void announce() {
+        if (announced) {
+            return;
+        }
+        announced = true;
+        try {
+            out().line("Verifying blockchain integrity...");
+            out().flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private VerifyScope scope() throws IOException {
+        VerifyScope scope;
+        try {
+            scope = new VerifyScope(from, quick);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException("--from: " + e.getMessage());
+        }
+        String of = table;
+        String only = key;
+        if (quick && (of != null || only != null)) {
+            throw new UsageException("--quick checks no entries: it cannot be combined with --table or --key");
+        }
+        if (from > 0 && !checkpoints.isEmpty()) {
+            throw new UsageException("--checkpoint needs all blocks: it cannot be combined with --from");
+        }
+        TableName name = of == null ? session().table() : TableNames.parse(of);
+        if (only != null) {
+            scope = scope.withKey(
+                    name, WriteLimits.key((keyEncoding == null ? Encoding.TEXT : keyEncoding).decode("KEY", only)));
+        } else if (of != null) {
+            scope = scope.withTable(name);
+        }
+        return scope.withClaims(claims());
+    }
+
+    private List<RootClaim> claims() throws IOException {
+        List<VerifierKey> keys = TrustedKeys.parse("--verifier-key", verifierKeys);
+        if (checkpoints.isEmpty() && !keys.isEmpty()) {
+            throw new UsageException("--verifier-key needs --checkpoint");
+        }
+        List<RootClaim> claims = new ArrayList<>();
+        for (Path file : checkpoints) {
+            if (Files.size(file) > CHECKPOINT_LENGTH_MAX) {
+                throw new UsageException(
+                        "--checkpoint " + file + " is not a checkpoint: it has " + Files.size(file) + " bytes");
+            }
+            try {
+                Checkpoint kept = SavedText.checkpoint(SavedText.decode(Files.readAllBytes(file)));
+                claims.add(new RootClaim(file.toString(), kept, keys));
+            } catch (MalformedException e) {
+                throw new UsageException("--checkpoint " + file + " is not a checkpoint: " + e.getMessage());
+            }
+        }
+        return claims;
+    }
+
+    private Verification verifyAll(VerifyScope scope) throws IOException {
+        if (database() instanceof RemoteDatabaseProvider) {
+            try {
+                return RemoteDatabaseProvider.required(root(), "verify").verify(scope);
+            } catch (IllegalArgumentException e) {
+                throw new UsageException("--from: " + e.getMessage());
+            }
+        }
+        Path directory = database().directory();
+        if (directory != null && Files.isDirectory(directory.resolve("shards"))) {
+            if (!repair && from == 0) {
+                return verifyShards(new ShardDirectories(directory, root().options()), scope);
+            }
+            messages().note("this covers shard 0 only; for shard N use -d " + directory.resolve("shards/N"));
+        }
+        return new Verification(verify(scope), List.of());
+    }
+
+    private Verification verifyShards(ShardDirectories shards, VerifyScope scope) throws IOException {
+        ShardLayout layout = shards.layout();
+        if (layout != null) {
+            shards.check(scope.claims(), layout);
+        }
+        List<ShardReport> reports = new ArrayList<>();
+        for (int shard : shards.held()) {
+            String ledger = layout != null && shard < layout.count()
+                    ? layout.ledger(shard).toString()
+                    : "";
+            VerifyScope own = layout == null ? scope : ShardReport.scopeOf(shard, scope, layout);
+            VerifyReport report = run(
+                    "Verifying shard " + shard,
+                    progress -> shard == 0 ? database().verify(own, progress) : shards.verify(shard, own, progress));
+            reports.add(ShardReport.of(shard, ledger, "", report));
+        }
+        if (layout != null && reports.size() < layout.count()) {
+            messages()
+                    .note("this directory holds " + reports.size() + " of " + layout.count()
+                            + " shards; --url verifies all of them");
+        }
+        return new Verification(ShardReport.total(reports), reports);
+    }
+
+    private VerifyReport verify(VerifyScope scope) throws IOException {
+        return run("Verifying", progress -> database().verify(scope, progress));
+    }
+
+    /** Verifies one ledger. */
+    private interface Check {
+        VerifyReport with(VerifyProgress progress) throws IOException;
+    }
+
+    /** Verifies and returns the report. Damage that prevents the engine from verifying is reported the same way. */
+    private VerifyReport run(String title, Check check) throws IOException {
+        try (ProgressBar bar = new ProgressBar(session(), title)) {
+            long begin = System.nanoTime();
+            return check.with((done, total, blocks) -> {
+                announce();
+                double seconds = (System.nanoTime() - begin) / 1e9;
+                if (bar.due()) {
+                    String rate = seconds < 0.5 ? "" : ", " + Sizes.format((long) (done / seconds)) + "/s";
+                    bar.showWithTimeLeft(done, total, CountFormat.format(blocks, "block") + rate);
+                }
+            });
+        } catch (IllegalArgumentException e) {
+            throw new UsageException("--from: " + e.getMessage());
+        } catch (CorruptionException e) {
+            Failure failure = new Failure(e.file(), e.offset(), -1, e.reason());
+            return new VerifyReport(0, 0, 0, 0, true, List.of(failure), 0, List.of());
+        }
+    }
+}

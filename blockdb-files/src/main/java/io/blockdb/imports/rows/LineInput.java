@@ -1,0 +1,123 @@
+package io.blockdb.imports.rows;
+
+import io.blockdb.base.Utf8;
+import io.blockdb.imports.json.JsonInput;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.UsageException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads lines, in memory bounded by the longest line allowed. Skips a byte-order mark before the first line. A carriage
+ * return at the end of a line stays part of its text.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class LineInput implements Closeable {
+    /** The most bytes of a line. */
+    public static final int LINE_MAX = JsonInput.LINE_MAX;
+
+    private static final int READ_SIZE = 64 << 10;
+
+    private final InputStream in;
+    private final byte[] chunk = new byte[READ_SIZE];
+    private int position;
+    private int end;
+    private byte[] line = new byte[1 << 10];
+    private int length;
+    private boolean tooLong;
+    private long number;
+
+    public LineInput(InputStream in) {
+        this.in = in;
+    }
+
+    /** Reads the next line; false at the end of the input. */
+    public boolean next() throws IOException {
+        length = 0;
+        tooLong = false;
+        while (fill()) {
+            int stop = position;
+            while (stop < end && chunk[stop] != '\n') {
+                stop++;
+            }
+            append(stop);
+            if (stop < end) {
+                position = stop + 1;
+                number++;
+                return true;
+            }
+            position = end;
+        }
+        if (length == 0 && !tooLong) {
+            return false;
+        }
+        number++;
+        return true;
+    }
+
+    /** Number of the line, from 1. */
+    public long number() {
+        return number;
+    }
+
+    /**
+     * The line's text.
+     *
+     * @throws UsageException if it is too long, or not valid UTF-8
+     */
+    public String text() {
+        if (tooLong) {
+            throw new UsageException("the line is longer than " + Sizes.format(LINE_MAX));
+        }
+        int begin = begin();
+        @Nullable String text = Utf8.decode(line, begin, length - begin);
+        if (text == null) {
+            throw new UsageException("the line is not valid UTF-8");
+        }
+        return text;
+    }
+
+    /** Where the text begins: after a byte-order mark. */
+    private int begin() {
+        return number == 1
+                        && length >= 3
+                        && (line[0] & 0xff) == 0xef
+                        && (line[1] & 0xff) == 0xbb
+                        && (line[2] & 0xff) == 0xbf
+                ? 3
+                : 0;
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+
+    private boolean fill() throws IOException {
+        if (position < end) {
+            return true;
+        }
+        position = 0;
+        end = Math.max(0, in.read(chunk, 0, chunk.length));
+        return end > 0;
+    }
+
+    /** Adds {@code chunk[position, stop)} to the line, unless the line is too long. */
+    private void append(int stop) {
+        int count = stop - position;
+        if (tooLong || length + count > LINE_MAX) {
+            tooLong = true;
+            length = 0;
+            return;
+        }
+        if (length + count > line.length) {
+            line = Arrays.copyOf(line, Math.min(LINE_MAX, Math.max(2 * line.length, length + count)));
+        }
+        System.arraycopy(chunk, position, line, length, count);
+        length += count;
+    }
+}

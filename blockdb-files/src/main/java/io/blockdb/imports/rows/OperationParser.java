@@ -1,0 +1,106 @@
+package io.blockdb.imports.rows;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.blockdb.base.TableName;
+import io.blockdb.imports.json.InputException;
+import io.blockdb.imports.json.ObjectParser;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.time.InstantSource;
+
+/**
+ * Reads operations and tables from JSON objects. An operation has the fields {@code type} (put or delete), {@code key},
+ * {@code value}, {@code table}, {@code encoding} (text or base64), and {@code ttl_seconds} or {@code expires_at}. A
+ * table has the type {@code table}, and the fields {@code policy} and {@code erasable}. The fields in which
+ * {@code scan} writes the place of an entry are ignored. Other fields are refused, because they may be misspelt.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class OperationParser {
+    private final OperationFields fields;
+    private final ObjectParser objects;
+
+    /** @param defaultTable the table of lines that name no table */
+    public OperationParser(TableName defaultTable, InstantSource clock) {
+        this(defaultTable, clock, ObjectParser.OF_FILES);
+    }
+
+    OperationParser(TableName defaultTable, InstantSource clock, ObjectParser objects) {
+        this.fields = new OperationFields(defaultTable, clock);
+        this.objects = objects;
+    }
+
+    /**
+     * Parses an operation.
+     *
+     * @throws UsageException if the line is not an operation, or exceeds a limit
+     */
+    public OperationLine parse(long number, String line) throws IOException {
+        if (parseAny(number, line) instanceof OperationLine operation) {
+            return operation;
+        }
+        throw new UsageException("type must be put or delete, is 'table'");
+    }
+
+    /**
+     * Parses an operation or a table.
+     *
+     * @throws UsageException if the line is neither, or exceeds a limit
+     */
+    InputLine parseAny(long number, String line) throws IOException {
+        fields.begin();
+        try {
+            objects.parse(line, parser -> {
+                while (parser.nextToken() != JsonToken.END_OBJECT) {
+                    field(parser.currentName(), parser);
+                }
+            });
+        } catch (InputException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
+        return fields.line(number);
+    }
+
+    private void field(String name, JsonParser parser) throws IOException {
+        JsonToken token = parser.nextToken();
+        OperationFields.Name field = OperationFields.Name.of(name);
+        if (field == null || field == OperationFields.Name.STATE) {
+            if (field == null && !OperationFields.isPlace(name)) {
+                throw new UsageException("unknown field '" + name + "'");
+            }
+            parser.skipChildren();
+            return;
+        }
+        switch (field) {
+            case TTL_SECONDS, EXPIRES_AT -> {
+                if (token == JsonToken.VALUE_NULL && field == OperationFields.Name.EXPIRES_AT) {
+                    return;
+                }
+                if (token != JsonToken.VALUE_NUMBER_INT) {
+                    throw new UsageException(name + " must be a whole number");
+                }
+                fields.set(field, parser.getText());
+            }
+            case ERASABLE -> {
+                if (!token.isBoolean()) {
+                    throw new UsageException(name + " must be true or false");
+                }
+                fields.set(field, parser.getText());
+            }
+            case VALUE -> {
+                if (token != JsonToken.VALUE_NULL) {
+                    fields.set(field, string(name, parser, token));
+                }
+            }
+            default -> fields.set(field, string(name, parser, token));
+        }
+    }
+
+    private static String string(String name, JsonParser parser, JsonToken token) throws IOException {
+        if (token != JsonToken.VALUE_STRING) {
+            throw new UsageException(name + " must be a string");
+        }
+        return parser.getText();
+    }
+}

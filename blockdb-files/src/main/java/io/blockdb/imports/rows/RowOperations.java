@@ -1,0 +1,243 @@
+package io.blockdb.imports.rows;
+
+import io.blockdb.imports.rows.FooterDetector.RowKind;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows after the header of a CSV or TSV file. Blank rows, repeated headers, totals and footers become an
+ * {@link SkippedLine}.
+ *
+ * <p>Only the end of the input shows which rows are the footer. So rows that may belong to it are held back, and a blank
+ * row can overtake them.
+ */
+final class RowOperations implements OperationInput {
+    /** The most rows of a footer. */
+    static final int FOOTER_MAX = 1000;
+
+    /** The character that old programs for DOS write at the end of a text. */
+    private static final byte END_OF_FILE = 0x1a;
+
+    /**
+     * What {@code --skip-footer} says.
+     *
+     * @param skip whether the option is given
+     * @param rows how many rows at the end are the footer; -1: those that look like it
+     */
+    record Footer(boolean skip, int rows) {
+        static final Footer UNKNOWN = new Footer(false, -1);
+        static final Footer RECOGNIZED = new Footer(true, -1);
+    }
+
+    /**
+     * A row that was read.
+     *
+     * @param content returns what the row describes, or throws why it cannot be written
+     * @param text its beginning; empty if it cannot belong to the footer
+     */
+    private record Row(
+            long line, long offset, long linesEnded, Supplier<InputLine> content, RowKind look, String text) {
+        Row as(SkippedLine.Kind kind, String reason) {
+            return new Row(line, offset, linesEnded, () -> new SkippedLine(line, kind, reason), look, text);
+        }
+    }
+
+    private final DelimitedInput rows;
+    private final RowMapping mapping;
+    private final byte[][] names;
+    private final String separator;
+    private final @Nullable FooterDetector footerDetector;
+    private final Footer footer;
+    private final SumRowDetector sums;
+
+    private final Queue<Row> held = new ArrayDeque<>();
+    private final Queue<Row> ready = new ArrayDeque<>();
+    private @Nullable Row current;
+    private boolean ended;
+
+    /**
+     * @param rows the input, positioned at the first row after the header
+     * @param footerDetector null if every row is a record
+     */
+    RowOperations(
+            DelimitedInput rows,
+            DialectDetector.Table table,
+            RowMapping mapping,
+            @Nullable FooterDetector footerDetector,
+            Footer footer) {
+        this.rows = rows;
+        this.mapping = mapping;
+        this.names = table.header().names().stream()
+                .limit(table.header().named())
+                .map(name -> name.getBytes(StandardCharsets.UTF_8))
+                .toArray(byte[][]::new);
+        this.separator = Character.toString(table.dialect().separator());
+        this.footerDetector = footer.rows == 0 ? null : footerDetector;
+        this.footer = footer;
+        this.sums = new SumRowDetector(table.header(), this.footerDetector == null ? List.of() : table.body());
+    }
+
+    @Override
+    public boolean next() throws IOException {
+        while (ready.isEmpty() && !ended) {
+            ended = !rows.next();
+            if (ended) {
+                endTable();
+            } else {
+                take();
+            }
+        }
+        current = ready.poll();
+        return current != null;
+    }
+
+    private void take() {
+        if (rows.problem() == null && isBlank()) {
+            skip("all its cells are empty");
+            return;
+        }
+        if (rows.problem() == null && isHeader()) {
+            if (footer.rows < 0) {
+                endTable(); // files were joined
+            }
+            sums.endSection();
+            skip("it repeats the header");
+            return;
+        }
+        RowKind look = footerDetector == null
+                ? RowKind.RECORD
+                : footerDetector.classify(rows, footer.rows < 0 && !held.isEmpty());
+        RowKind shape = rows.problem() == null ? sums.classify(this::cell, look == RowKind.TOTAL) : RowKind.RECORD;
+        int toHold = footer.rows >= 0 ? footer.rows : look == RowKind.RECORD && shape != RowKind.TOTAL ? 0 : FOOTER_MAX;
+        String text = toHold == 0 && shape == RowKind.RECORD ? "" : Cells.shown(String.join(separator, Cells.of(rows)));
+        held.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), content(), shape, text));
+        while (held.size() > toHold) {
+            Row row = held.remove();
+            ready.add(
+                    switch (row.look) {
+                        case TOTAL -> leftOut(row, "a total");
+                        case SUM ->
+                            row.as(
+                                    SkippedLine.Kind.DOUBTFUL,
+                                    row.text
+                                            + " looks like a total, because it has the sum of the rows above and lacks a field of theirs: remove it from the file, or treat it as a record with --skip-footer 0");
+                        case RECORD, FOOTER -> row;
+                    });
+        }
+    }
+
+    private String cell(int column) {
+        return column < rows.count() ? String.valueOf(rows.text(column)) : "";
+    }
+
+    private void skip(String reason) {
+        SkippedLine line = SkippedLine.skipped(rows.line(), reason);
+        ready.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), () -> line, RowKind.RECORD, ""));
+    }
+
+    /** The rows that are still held back are the footer. */
+    private void endTable() {
+        held.forEach(row -> ready.add(leftOut(row, "a total or a footer")));
+        held.clear();
+    }
+
+    private Row leftOut(Row row, String what) {
+        return footer.skip
+                ? row.as(SkippedLine.Kind.FOOTER, row.text + " is " + what)
+                : row.as(
+                        SkippedLine.Kind.DOUBTFUL,
+                        row.text + " looks like " + what
+                                + ": --skip-footer leaves it out, and --skip-footer 0 treats it as a record");
+    }
+
+    /** Converts the row at once, because the next one overwrites its cells. */
+    private Supplier<InputLine> content() {
+        try {
+            String problem = rows.problem();
+            if (problem != null) {
+                throw new UsageException(problem);
+            }
+            InputLine line = mapping.map(rows);
+            return () -> line;
+        } catch (UsageException | AmbiguousCellException e) {
+            return () -> {
+                throw e;
+            };
+        }
+    }
+
+    private boolean isBlank() {
+        for (int i = 0; i < rows.count(); i++) {
+            for (int at = rows.start(i); at < rows.end(i); at++) {
+                byte b = rows.array()[at];
+                if (b != ' ' && b != '\t' && b != END_OF_FILE) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private boolean isHeader() {
+        if (names.length < 2 || rows.count() < names.length) {
+            return false;
+        }
+        for (int i = 0; i < names.length; i++) {
+            if (!Arrays.equals(rows.array(), rows.start(i), rows.end(i), names[i], 0, names[i].length)) {
+                return false;
+            }
+        }
+        return rows.isBlankFrom(names.length);
+    }
+
+    private Row current() {
+        return Objects.requireNonNull(current);
+    }
+
+    @Override
+    public long line() {
+        return current().line;
+    }
+
+    @Override
+    public InputLine read() {
+        return current().content.get();
+    }
+
+    @Override
+    public long offset() {
+        return current().offset;
+    }
+
+    @Override
+    public long linesEnded() {
+        return current().linesEnded;
+    }
+
+    @Override
+    public void skipTo(long offset, long lines) throws IOException {
+        if (!sums.hasAmounts()) {
+            rows.skipTo(offset, lines);
+            return;
+        }
+        // A later total is recognized only by all the rows above it.
+        while (rows.offset() < offset && rows.next()) {
+            take();
+            ready.clear();
+        }
+        held.clear();
+    }
+
+    @Override
+    public void close() throws IOException {
+        rows.close();
+    }
+}

@@ -1,5 +1,0 @@
-/** Splits text into JSON objects and makes keys of their fields, for the command line and the server. It is not API. */
-@NullMarked
-package io.blockdb.input;
-
-import org.jspecify.annotations.NullMarked;

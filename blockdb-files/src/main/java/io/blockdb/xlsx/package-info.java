@@ -1,5 +1,0 @@
-/** Reads a sheet of an Excel workbook (ECMA-376) in bounded memory. */
-@NullMarked
-package io.blockdb.xlsx;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,134 @@
+package io.blockdb.raft.group;
+
+import io.blockdb.db.Options;
+import io.blockdb.raft.clock.AgreedClock;
+import io.blockdb.raft.tls.ClusterSecret;
+import io.blockdb.raft.tls.MemberCredentials;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a member needs to know to take part in a cluster.
+ *
+ * @param nodeId name of this member; no other member has it
+ * @param host address that the Raft port listens on
+ * @param raftPort port for the other members
+ * @param raftAddress host and port under which the others reach the Raft port
+ * @param httpAddress host and port of the HTTP interface, for clients
+ * @param peers Raft addresses of the members to form a cluster with
+ * @param join whether the peers are members of a running cluster, which this member joins; then it never forms one
+ * @param times how long members wait for one another
+ * @param directory the data directory
+ * @param options how the database is opened
+ * @param credentials a shared secret or a certificate; null: connections between members are neither encrypted nor checked
+ * @param open whether the Raft port may listen beyond the loopback address without credentials
+ * @param policy how the program protects the data from its clients. The others see it as {@link MemberStatus#policy}
+ */
+public record MemberConfig(
+        String nodeId,
+        String host,
+        int raftPort,
+        String raftAddress,
+        String httpAddress,
+        List<String> peers,
+        boolean join,
+        MemberTimeouts times,
+        Path directory,
+        Options options,
+        @Nullable MemberCredentials credentials,
+        boolean open,
+        String policy) {
+    /** Leaves this member's own address out of the list, and gives the options an {@link AgreedClock}. */
+    public MemberConfig {
+        peers = peers.stream().filter(peer -> !peer.equals(raftAddress)).toList();
+        options = AgreedClock.install(options);
+    }
+
+    public AgreedClock clock() {
+        return (AgreedClock) options.environment().clock();
+    }
+
+    /** A member without a secret, which listens on the loopback address only. */
+    public MemberConfig(
+            String nodeId,
+            String host,
+            int raftPort,
+            String raftAddress,
+            String httpAddress,
+            List<String> peers,
+            boolean join,
+            Duration electionTimeout,
+            Path directory,
+            Options options) {
+        this(
+                nodeId,
+                host,
+                raftPort,
+                raftAddress,
+                httpAddress,
+                peers,
+                join,
+                MemberTimeouts.of(electionTimeout),
+                directory,
+                options,
+                null,
+                false,
+                "");
+    }
+
+    /** The same member with a secret. */
+    public MemberConfig withSecret(ClusterSecret value) {
+        return new MemberConfig(
+                nodeId,
+                host,
+                raftPort,
+                raftAddress,
+                httpAddress,
+                peers,
+                join,
+                times,
+                directory,
+                options,
+                value,
+                open,
+                policy);
+    }
+
+    /** The same member with another database. */
+    public MemberConfig at(Path data, Options how) {
+        return new MemberConfig(
+                nodeId,
+                host,
+                raftPort,
+                raftAddress,
+                httpAddress,
+                peers,
+                join,
+                times,
+                data,
+                how,
+                credentials,
+                open,
+                policy);
+    }
+
+    /** The same member with other times. */
+    public MemberConfig withTimes(MemberTimeouts value) {
+        return new MemberConfig(
+                nodeId,
+                host,
+                raftPort,
+                raftAddress,
+                httpAddress,
+                peers,
+                join,
+                value,
+                directory,
+                options,
+                credentials,
+                open,
+                policy);
+    }
+}

@@ -1,0 +1,144 @@
+package io.blockdb.raft.membership;
+
+import io.blockdb.raft.group.MemberInfo;
+import io.blockdb.raft.log.Generation;
+import io.blockdb.raft.recovery.FormerLog;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides how a node that belongs to no group gets into one. Every node asks all others what they hold, again and again:
+ *
+ * <ul>
+ *   <li>If one belongs to a group, the node joins that; of several generations the newest that has not lost.
+ *   <li>If all have answered and none does, one node forms the group and the others join it: the one with the longest ledger, and of
+ *       equal ones the one with the smallest name. After a recovery, the best {@link FormerLog} is applied before.
+ *   <li>Otherwise it waits: a node that does not answer may hold the ledger.
+ * </ul>
+ */
+public final class BootstrapPlanner {
+    private static final Comparator<MemberInfo> SMALLEST_NAME_LAST =
+            Comparator.comparing(MemberInfo::nodeId, Comparator.reverseOrder());
+
+    private BootstrapPlanner() {}
+
+    /** What a node does next. */
+    public sealed interface Step {
+        /** Joins the group of a member. */
+        record Join(MemberInfo member) implements Step {}
+
+        /** Waits until a node, which may be this one, has applied its former log. */
+        record Replay(MemberInfo node) implements Step {}
+
+        /** Waits until a node, which may be this one, has formed a group alone. The others then join it. */
+        record Form(MemberInfo node) implements Step {}
+
+        /** Waits, for the reason that is given. */
+        record Wait(String reason) implements Step {}
+    }
+
+    /**
+     * Decides.
+     *
+     * @param own what this node holds
+     * @param answers what the others answered, null for each that did not
+     * @param addresses their addresses, in the same order
+     * @param joins whether this node only ever joins a running cluster
+     * @throws IOException if the nodes hold different ledgers
+     */
+    static Step decide(MemberInfo own, List<@Nullable MemberInfo> answers, List<String> addresses, boolean joins)
+            throws IOException {
+        List<MemberInfo> known = new ArrayList<>();
+        List<String> silent = new ArrayList<>();
+        for (int i = 0; i < answers.size(); i++) {
+            MemberInfo answer = answers.get(i);
+            if (answer == null) {
+                silent.add(addresses.get(i));
+            } else {
+                known.add(answer);
+            }
+        }
+        MemberInfo member = known.stream()
+                .filter(node -> node.group() != null)
+                .max(Comparator.comparing((MemberInfo node) -> node.details().supersededBy() < 0)
+                        .thenComparingLong(node -> Generation.of(node.group()))
+                        .thenComparing(node -> !node.leader().isEmpty()))
+                .orElse(null);
+        if (member != null) {
+            if (!isLeftBehind(member, own)) {
+                return new Step.Join(member);
+            }
+            return new Step.Wait(
+                    member.leader().isEmpty()
+                            ? member.nodeId()
+                                    + " still belongs to the former cluster, which has no leader now. If that is lost for good, stop "
+                                    + member.nodeId() + " and run 'cluster recover' on its data directory"
+                            : FormerCluster.refusal(member));
+        }
+        if (!silent.isEmpty()) {
+            return new Step.Wait("waiting for " + String.join(", ", silent) + " to answer");
+        }
+        if (joins) {
+            return new Step.Wait(
+                    String.join(", ", addresses) + " does not belong to a cluster yet, so this server is waiting");
+        }
+        known.add(own);
+        requireOneLedger(known);
+        return among(known);
+    }
+
+    /** Whether a member belongs to a cluster that was given up. */
+    private static boolean isLeftBehind(MemberInfo member, MemberInfo own) {
+        FormerLog.End former = own.details().former();
+        return member.details().supersededBy() >= 0
+                || (former != null
+                        && (former.groupId().equals(member.group())
+                                || Generation.of(member.group()) < Generation.of(former.groupId())));
+    }
+
+    /** The next step of nodes that hold one ledger and belong to no group. There must be at least one. */
+    public static Step among(List<MemberInfo> nodes) {
+        MemberInfo bestLog = nodes.stream()
+                .filter(node -> node.details().former() != null)
+                .max(Comparator.comparing(BootstrapPlanner::former, FormerLog.End.ORDER)
+                        .thenComparing(SMALLEST_NAME_LAST))
+                .orElse(null);
+        if (bestLog != null && !former(bestLog).replayed()) {
+            return new Step.Replay(bestLog);
+        }
+        return new Step.Form(nodes.stream()
+                .max(Comparator.comparingLong(MemberInfo::blocks).thenComparing(SMALLEST_NAME_LAST))
+                .orElseThrow());
+    }
+
+    private static FormerLog.End former(MemberInfo node) {
+        return Objects.requireNonNull(node.details().former());
+    }
+
+    private static void requireOneLedger(List<MemberInfo> nodes) throws IOException {
+        TreeSet<String> ledgers = new TreeSet<>();
+        TreeSet<String> names = new TreeSet<>();
+        for (MemberInfo node : nodes) {
+            if (!names.add(node.nodeId())) {
+                throw new IOException(
+                        "two nodes of this cluster are called '" + node.nodeId() + "'; give each its own --cluster-id");
+            }
+            if (!node.ledgerId().isEmpty()) {
+                ledgers.add(node.ledgerId() + " on " + node.nodeId());
+            }
+        }
+        long different = ledgers.stream()
+                .map(text -> text.substring(0, text.indexOf(' ')))
+                .distinct()
+                .count();
+        if (different > 1) {
+            throw new IOException("these nodes hold different ledgers: " + String.join(", ", ledgers)
+                    + ". Keep one, and start the others with an empty data directory");
+        }
+    }
+}

@@ -1,0 +1,375 @@
+package io.blockdb.raft.membership;
+
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.group.LogState;
+import io.blockdb.raft.group.MemberInfo;
+import io.blockdb.raft.group.MemberService;
+import io.blockdb.raft.group.MembershipChange;
+import io.blockdb.raft.group.PeerDirectory;
+import io.blockdb.raft.group.ReplicationGroup;
+import io.blockdb.raft.upgrade.RulesVersionGate;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes who belongs to the cluster, and who leads it.
+ *
+ * <p>Threading: any thread.
+ */
+public final class Membership {
+    private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
+
+    private static final long ANSWER_MILLIS = 1_000;
+
+    /** Ratis takes about a second to leave a group. */
+    private static final long DISMISS_MILLIS = 3_000;
+
+    private static final long CONFIRM_MILLIS = 5_000;
+    private static final long CHANGE_MILLIS = 30_000;
+    private static final long RETRY_MILLIS = 50;
+
+    private final ReplicationGroup group;
+    private final MemberChannels channels;
+    private final PeerDirectory peerDirectory;
+    private final RulesVersionGate gate;
+    private final List<String> founders;
+    private final Supplier<CompletableFuture<Void>> current;
+    private final Consumer<String> removed;
+
+    /**
+     * @param founders Raft addresses of the servers that this one was told to form the cluster with
+     * @param current completes once this member knows everything that was committed before
+     * @param removed gets the name of each member that this one has removed as the leader
+     */
+    public Membership(
+            ReplicationGroup group,
+            MemberChannels channels,
+            PeerDirectory peerDirectory,
+            RulesVersionGate gate,
+            List<String> founders,
+            Supplier<CompletableFuture<Void>> current,
+            Consumer<String> removed) {
+        this.group = group;
+        this.channels = channels;
+        this.peerDirectory = peerDirectory;
+        this.gate = gate;
+        this.founders = founders;
+        this.current = current;
+        this.removed = removed;
+    }
+
+    // ---- Confirming
+
+    /** As {@link MemberService.Handler#confirm}. */
+    public MemberInfo confirm() throws IOException {
+        if (group.leads()) {
+            awaitCurrent();
+            LogState before = LogState.of(group.division());
+            MemberInfo info = peerDirectory.self();
+            boolean decided = before.configuration() <= before.committed() && !group.isChanging();
+            if (decided && LogState.of(group.division()).configuration() == before.configuration()) {
+                return info;
+            }
+        }
+        throw new IOException("the member that was asked does not lead, or the members are being changed");
+    }
+
+    /**
+     * Whether the group of this replica has committed that this server is no member of it.
+     *
+     * @throws IOException if the server at the address does not lead that group with a majority
+     */
+    public boolean isExcluded(String leaderAddress, RaftPeer self) throws IOException {
+        MemberInfo leader = MemberService.confirm(channels.to(leaderAddress), CONFIRM_MILLIS);
+        RaftGroupId id = group.id();
+        String ledger = peerDirectory.self().ledgerId();
+        if ((id != null && !id.getUuid().equals(leader.group()))
+                || (!ledger.isEmpty() && !ledger.equals(leader.ledgerId()))) {
+            throw new IOException(leader.nodeId() + " at " + leaderAddress + " leads another cluster");
+        }
+        return !leader.lists(self.getId().toString());
+    }
+
+    // ---- Changing, from any member
+
+    /** As {@code RaftMember.add}. */
+    public void add(String nodeId, String raftAddress) throws IOException {
+        awaitCurrent();
+        RaftPeer known = group.find(nodeId);
+        if (known != null && known.getAddress().equals(raftAddress)) {
+            return;
+        }
+        if (known != null) {
+            throw new MemberRefusedException("'" + nodeId + "' is a member already, at " + known.getAddress()
+                    + "; remove it first, or give the new one another name");
+        }
+        String there = peerDirectory.nodeAt(raftAddress);
+        if (!there.isEmpty()) {
+            throw new MemberRefusedException(raftAddress + " is the address of member '" + there + "'");
+        }
+        MemberInfo own = peerDirectory.self();
+        MemberInfo newcomer = peerDirectory.infoAt(raftAddress);
+        if (newcomer == null) {
+            String refusal = peerDirectory.refusalAt(raftAddress);
+            throw new MemberRefusedException(
+                    refusal != null
+                            ? raftAddress + ": " + refusal
+                            : "no server answers at " + raftAddress
+                                    + "; start it there with --join, and it becomes a member by itself");
+        }
+        if (!newcomer.nodeId().equals(nodeId)) {
+            throw new MemberRefusedException(
+                    "the server at " + raftAddress + " is called '" + newcomer.nodeId() + "', not '" + nodeId + "'");
+        }
+        if (newcomer.group() != null && !newcomer.group().equals(own.group())) {
+            throw new MemberRefusedException("'" + nodeId + "' belongs to another cluster");
+        }
+        admit(newcomer);
+        MemberService.invite(channels.to(raftAddress), own.raftAddress(), ANSWER_MILLIS);
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
+        while (group.find(nodeId) == null || group.isChanging()) {
+            if (System.nanoTime() - end > 0) {
+                MemberInfo now = peerDirectory.infoAt(raftAddress);
+                throw new MemberRefusedException(
+                        "'" + nodeId + "' did not join within " + CHANGE_MILLIS / 1000 + " seconds"
+                                + (now == null
+                                        ? ": it does not answer any more"
+                                        : "; it may still be copying blocks. It says: "
+                                                + now.details().problem()));
+            }
+            pause();
+        }
+        awaitCurrent();
+    }
+
+    /** As {@code RaftMember.remove}. */
+    public void remove(String nodeId) throws IOException {
+        awaitCurrent();
+        if (group.find(nodeId) == null) {
+            throw new MemberRefusedException("there is no member '" + nodeId + "'");
+        }
+        MembershipChange change = MembershipChange.remove(nodeId);
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
+        for (; ; ) {
+            RaftPeer leader = group.leader();
+            try {
+                if (leader == null) {
+                    throw new IOException("the cluster has no leader");
+                }
+                if (group.isSelf(leader)) {
+                    change(change);
+                } else {
+                    MemberService.change(channels.to(leader), change, CHANGE_MILLIS);
+                }
+                return;
+            } catch (MemberRefusedException e) {
+                throw e;
+            } catch (IOException e) {
+                if (System.nanoTime() - end > 0) {
+                    throw e;
+                }
+                LOG.debug("'{}' is not removed yet: {}", nodeId, e.toString());
+            }
+            pause();
+        }
+    }
+
+    private void awaitCurrent() throws IOException {
+        try {
+            current.get().get(CHANGE_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            throw new MemberRefusedException("the members cannot be changed now: " + cause.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while the members were asked", e);
+        }
+    }
+
+    private static void pause() {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS));
+    }
+
+    // ---- Changing, on the leader
+
+    /**
+     * Hands over a lead for which this member is not fit. Ratis refuses a transfer until the first entry of the term and
+     * each change of the members are committed, which a disk that hangs prevents. Only stepping down would not do,
+     * because the former leader usually wins again.
+     */
+    public void giveUpLead(boolean diskHangs) {
+        try {
+            if (diskHangs) {
+                nominateSuccessor();
+            } else {
+                transferLeadership(false);
+            }
+        } catch (IOException e) {
+            LOG.warn("this member cannot lead and cannot hand over yet: {}", e.getMessage());
+        }
+    }
+
+    /** This member cannot store a vote, so the others must be a majority without it. */
+    private void nominateSuccessor() throws IOException {
+        List<MemberInfo> others = peerDirectory.fetchAll();
+        if (2 * others.size() <= group.peers().size()) {
+            return;
+        }
+        for (MemberInfo other : others) {
+            RaftPeer follower = group.find(other.nodeId());
+            if (follower != null
+                    && other.details().canLead()
+                    && group.isElected()
+                    && group.nominate(follower.getId())) {
+                return;
+            }
+        }
+    }
+
+    /**
+     * Hands the lead to another member, if this one has it and another one answers. Ratis would wait for seconds for a
+     * member that has just stopped.
+     *
+     * @param toAny whether a member will do that cannot lead well, if there is no other
+     */
+    public void transferLeadership(boolean toAny) throws IOException {
+        List<RaftPeer> unfit = new ArrayList<>();
+        IOException failure = null;
+        for (RaftPeer follower : group.followers()) {
+            MemberInfo info = group.isLost(follower) ? null : peerDirectory.fetchInfo(follower);
+            if (info == null || info.role().isEmpty() || !group.leads()) {
+                continue;
+            }
+            try {
+                if (info.details().canLead()) {
+                    group.transferLeadership(follower);
+                    return;
+                }
+                unfit.add(follower);
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        if (toAny && !unfit.isEmpty()) {
+            group.transferLeadership(unfit.get(0));
+        } else if (failure != null) {
+            throw failure;
+        }
+    }
+
+    /**
+     * Adds or removes a member. Returns when the change is committed. Removing a member that is gone already succeeds, because the
+     * request may be repeated.
+     *
+     * @throws MemberRefusedException if the change is not possible, and why
+     * @throws IOException if it is to be asked for again, perhaps of another leader
+     */
+    public synchronized void change(MembershipChange change) throws IOException {
+        if (!group.leads()) {
+            throw new IOException("the member that was asked does not lead the cluster yet");
+        }
+        List<RaftPeer> peers = new ArrayList<>(group.peers());
+        List<RaftPeer> next = new ArrayList<>(peers);
+        RaftPeer known = group.find(change.nodeId());
+        if (change.removes()) {
+            if (known == null) {
+                return;
+            }
+            requireMajorityWithout(peers, known);
+            if (group.isSelf(known)) {
+                transferLeadership(true);
+                throw new IOException("'" + change.nodeId() + "' has handed over the lead");
+            }
+            next.remove(known);
+        } else {
+            if (known != null && known.getId().toString().equals(change.peerId())) {
+                return;
+            }
+            requireGone(known, change);
+            next.remove(known);
+            freeAddress(next, change);
+            RaftPeer newcomer = ReplicationGroup.peer(change.peerId(), change.raftAddress());
+            admit(peerDirectory.fetchInfo(newcomer));
+            next.add(newcomer);
+        }
+        group.setPeers(peers, next);
+        if (known != null && change.removes()) {
+            notifyRemoved(known);
+            removed.accept(change.nodeId());
+        }
+    }
+
+    /** The servers that form a cluster join one after the other, so any of them may run an older release. */
+    private void admit(@Nullable MemberInfo newcomer) throws MemberRefusedException {
+        if (newcomer != null && !founders.contains(newcomer.raftAddress())) {
+            gate.admit(newcomer);
+        }
+    }
+
+    private void requireMajorityWithout(List<RaftPeer> peers, RaftPeer removed) throws IOException {
+        String name = Voter.nameOf(removed.getId());
+        if (peers.size() == 1) {
+            throw new MemberRefusedException("'" + name + "' is the only member");
+        }
+        List<String> lost = new ArrayList<>();
+        for (RaftPeer peer : peers) {
+            if (!peer.equals(removed) && !group.isSelf(peer) && group.isLost(peer)) {
+                lost.add(Voter.nameOf(peer.getId()));
+            }
+        }
+        int left = peers.size() - 1;
+        int alive = left - lost.size();
+        if (alive <= left / 2) {
+            throw new MemberRefusedException("without '" + name + "' the cluster would have no majority: of the " + left
+                    + " other members, " + String.join(", ", lost) + " cannot be reached. Remove those first");
+        }
+    }
+
+    /** A name is free if no other server answers to it. */
+    private void requireGone(@Nullable RaftPeer known, MembershipChange change) throws MemberRefusedException {
+        if (known == null || known.getAddress().equals(change.raftAddress())) {
+            return;
+        }
+        if (peerDirectory.fetchInfo(known) != null) {
+            throw new MemberRefusedException("'" + change.nodeId() + "' is a member already, at " + known.getAddress()
+                    + "; give this server another --cluster-id");
+        }
+    }
+
+    /**
+     * Two members cannot have one address. Only the operator may remove a member from the cluster. A shard follows that
+     * decision, so there the newcomer replaces the former owner of its address.
+     */
+    private void freeAddress(List<RaftPeer> members, MembershipChange change) throws MemberRefusedException {
+        String owner = peerDirectory.nodeAt(change.raftAddress());
+        if (group.shard() == 0 && !owner.isEmpty() && !owner.equals(change.nodeId())) {
+            throw new MemberRefusedException(change.raftAddress() + " is the address of member '" + owner + "'. Run"
+                    + " 'cluster remove " + owner + "', or start this server with --cluster-id " + owner);
+        }
+        members.removeIf(member -> member.getAddress().equals(change.raftAddress()));
+    }
+
+    /** Tells a server that it is no member any more. Raft does not. */
+    private void notifyRemoved(RaftPeer peer) {
+        try {
+            MemberService.notifyRemoved(channels.to(peer), DISMISS_MILLIS);
+        } catch (IOException e) {
+            LOG.info("{} was removed, and does not know it yet: {}", peer.getAddress(), e.getMessage());
+        }
+    }
+}

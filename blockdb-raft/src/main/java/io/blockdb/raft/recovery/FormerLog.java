@@ -1,0 +1,132 @@
+package io.blockdb.raft.recovery;
+
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.Position;
+import io.blockdb.db.Batch;
+import io.blockdb.db.Engine;
+import io.blockdb.db.Proposal;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.Generation;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.log.LogFiles;
+import io.blockdb.raft.log.ProposalCodec;
+import io.blockdb.raft.log.ProposalHeader;
+import io.blockdb.raft.log.RaftPositions;
+import io.blockdb.raft.ratis.LogSegments;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A replica's Raft log from before a recovery. It may hold acknowledged writes that the ledger lacks, because a member
+ * learns of a commit after it has stored the entry.
+ *
+ * <p>Only one of the surviving servers applies its log: the one that would win an election. The logs of the others may
+ * end with entries that were never committed, and their ledgers hold nothing that its log lacks.
+ *
+ * <p>Threading: {@link #replay} in one thread; {@link #end} in any.
+ */
+public final class FormerLog {
+    private static final Logger LOG = LoggerFactory.getLogger(FormerLog.class);
+
+    private final RaftGroupId group;
+    private final List<Path> files;
+
+    /** How far the ledger has the log. */
+    private final TermIndex applied;
+
+    private final TermIndex last;
+    private volatile boolean replayed;
+
+    /**
+     * Where a server's log of the former cluster ends. Members send it to each other ({@code Wire}).
+     *
+     * @param group the id of the former group
+     * @param replayed whether its ledger has all of it
+     */
+    public record End(String group, long term, long index, boolean replayed) {
+        public static final Comparator<End> ORDER = Comparator.comparingLong((End end) -> Generation.of(end.groupId()))
+                .thenComparingLong(End::term)
+                .thenComparingLong(End::index);
+
+        public UUID groupId() {
+            return UUID.fromString(group);
+        }
+    }
+
+    /**
+     * @param log the directory of the former group
+     * @param directory where the {@link AppliedPoint} is kept
+     */
+    public FormerLog(Path log, Path directory, Engine engine) throws IOException {
+        this.group = LogFiles.groupOf(log);
+        this.files = LogSegments.list(log);
+        AppliedPoint recorded = AppliedPoint.read(directory, group);
+        LedgerPoint head = engine.head();
+        TermIndex ofHead = head == null ? null : RaftPositions.termIndex(group, head.position());
+        this.applied = later(
+                ofHead == null ? TermIndex.INITIAL_VALUE : ofHead,
+                recorded == null ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(recorded.term(), recorded.index()));
+        LogSegments.cutTornEntry(log, directory);
+        TermIndex end = applied;
+        for (Path file : files) {
+            for (LogEntryProto entry : LogSegments.read(file)) {
+                end = later(end, TermIndex.valueOf(entry));
+            }
+        }
+        this.last = end;
+        this.replayed = last.equals(applied);
+    }
+
+    private static TermIndex later(TermIndex left, TermIndex right) {
+        return left.compareTo(right) >= 0 ? left : right;
+    }
+
+    public End end() {
+        return new End(group.getUuid().toString(), last.getTerm(), last.getIndex(), replayed);
+    }
+
+    /** Applies the entries that the ledger lacks. */
+    public void replay(Engine engine) throws IOException {
+        long before = engine.publishedBlocks();
+        TermIndex ofHead = RaftPositions.termIndex(group, engine.appliedPosition());
+        long next = later(applied, ofHead == null ? applied : ofHead).getIndex() + 1;
+        for (Path file : files) {
+            for (LogEntryProto entry : LogSegments.read(file)) {
+                if (entry.getIndex() == next) {
+                    apply(engine, entry);
+                    next++;
+                }
+            }
+        }
+        engine.sync();
+        replayed = true;
+        LOG.info(
+                "the former log of {} had {} blocks that the ledger lacked",
+                GroupIds.name(GroupIds.shardOf(group)),
+                engine.publishedBlocks() - before);
+    }
+
+    private void apply(Engine engine, LogEntryProto entry) throws IOException {
+        if (!entry.hasStateMachineLogEntry()) {
+            return;
+        }
+        byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
+        ByteReader in = new ByteReader("the former Raft log", 0, bytes, 0, bytes.length);
+        ProposalHeader head = ProposalHeader.read(in);
+        List<Batch> batches = head.term() == entry.getTerm() ? ProposalCodec.read(in) : List.of();
+        if (!batches.isEmpty()) {
+            Position position = RaftPositions.of(group, entry.getTerm(), entry.getIndex());
+            engine.apply(new Proposal(position, head.timestamp(), null, batches));
+            engine.publish(position);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.blockdb.raft.recovery;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.TransactionsTable;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.DoneRecord;
+import io.blockdb.proof.EntryLeaf;
+import java.util.Set;
+
+/** Whether a part of a ledger has a write of a client. What the members write by themselves does not count. */
+public enum FoundWrites {
+    NONE,
+    /** None was found, but a shard has no majority that could tell. */
+    UNKNOWN,
+    SOME;
+
+    private static final Set<TableName> UPKEEP =
+            Set.of(SystemTables.KEYS, SystemTables.FORMAT, SystemTables.STATE, SystemTables.PARTS);
+
+    /** Whether a block has such a write. */
+    public static boolean areIn(LedgerBlock block) throws CorruptionException {
+        boolean ofClient = false;
+        for (int i = 0; i < block.entryCount(); i++) {
+            EntryLeaf leaf = block.leaf(i);
+            // A batch of erasures by age ends with its progress.
+            boolean endsUpkeep = leaf.isOf(SystemTables.SWEEPS)
+                    || (leaf.isOf(SystemTables.TRANSACTIONS)
+                            && !isCommit(block.value(i).value()));
+            ofClient = !endsUpkeep && (ofClient || !UPKEEP.contains(leaf.table()));
+            if (ofClient && !leaf.joined()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Only the commit of a transaction counts. The members finish or abort an open one without any client. */
+    private static boolean isCommit(byte[] outcome) throws CorruptionException {
+        return TransactionsTable.parse(outcome).committed() && DoneRecord.parse(outcome) == null;
+    }
+
+    /** What two parts have together. */
+    public FoundWrites and(FoundWrites other) {
+        return compareTo(other) >= 0 ? this : other;
+    }
+}

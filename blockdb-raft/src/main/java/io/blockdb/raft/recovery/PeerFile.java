@@ -1,0 +1,66 @@
+package io.blockdb.raft.recovery;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.log.LogFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file {@code raft/PEER}: a member's id in Raft, and the address that the others know it by, a line each. It marks a
+ * data directory as that of a member, to which nothing but the cluster may write.
+ *
+ * @param peerId the member's name, a tilde and a random part
+ * @param raftAddress host and port; empty if the file does not have them
+ */
+public record PeerFile(String peerId, String raftAddress) {
+    private static final String NAME = "PEER";
+
+    /** A member with a new id. */
+    public static PeerFile generate(String nodeId, String raftAddress) {
+        return new PeerFile(
+                nodeId + "~"
+                        + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()),
+                raftAddress);
+    }
+
+    /**
+     * Reads the file of a data directory. Returns null if no member has used the directory.
+     *
+     * @throws IOException if the file is damaged
+     */
+    public static @Nullable PeerFile read(Path dataDirectory) throws IOException {
+        Path file = path(dataDirectory);
+        if (!Files.exists(file)) {
+            return null;
+        }
+        List<String> lines = Files.readAllLines(file);
+        String id = lines.isEmpty() ? "" : lines.get(0).strip();
+        if (!id.contains("~")) {
+            throw LogFiles.unusable(
+                    dataDirectory.resolve("raft"), new IOException(file + " does not begin with this member's id"));
+        }
+        return new PeerFile(id, lines.size() < 2 ? "" : lines.get(1).strip());
+    }
+
+    public static Path path(Path dataDirectory) {
+        return dataDirectory.resolve("raft").resolve(NAME);
+    }
+
+    public void write(Path dataDirectory) throws IOException {
+        DurableFile.replace(path(dataDirectory), (peerId + "\n" + raftAddress + "\n").getBytes(UTF_8));
+    }
+
+    /** The member's name. */
+    public String nodeId() {
+        return Voter.nameOf(RaftPeerId.valueOf(peerId));
+    }
+}

@@ -1,0 +1,204 @@
+package io.blockdb.raft.signing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.CannotSignException;
+import io.blockdb.db.Engine;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.QuorumReplies;
+import io.blockdb.raft.group.MemberService;
+import io.blockdb.raft.group.PeerDirectory;
+import io.blockdb.raft.group.ReplicationGroup;
+import io.blockdb.raft.group.RootReport;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.protocol.RaftPeer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the signatures of a majority of the members under one checkpoint.
+ *
+ * <p>If a caller needs only some signatures, only the members that were quickest before are asked, with one call each. If
+ * one of them is slow, refuses or runs an older release, all members are asked.
+ *
+ * <p>Threading: any thread.
+ */
+public final class QuorumSigner {
+    /** As a number of signatures: those of every member that answers in time. */
+    public static final int ALL = Integer.MAX_VALUE;
+
+    /** How long the quickest members get before all are asked. */
+    private static final long SLOW_MILLIS = 100;
+
+    /** A member may have to read back what it has not signed before. */
+    private static final long SIGN_MILLIS = 30_000;
+
+    /** How long the others get once a majority has signed. A verifier may ask for more signatures than a majority. */
+    private static final long GRACE_MILLIS = 500;
+
+    private final ReplicationGroup group;
+    private final MemberChannels channels;
+    private final PeerDirectory peerDirectory;
+    private final DivergenceDetector roots;
+
+    /** The running or the last round for each number of signatures. */
+    private final Map<Integer, CompletableFuture<Checkpoint>> rounds = new ConcurrentHashMap<>();
+
+    private volatile Ranking quickest = new Ranking(-1, List.of());
+
+    /** The last checkpoint of this member that all members have signed, and the result; null if there is none. */
+    private volatile Map.@Nullable Entry<Checkpoint, Checkpoint> complete;
+
+    /** The members in the order in which they have signed. It holds for one term, because a leader applies blocks first. */
+    private record Ranking(long term, Collection<RaftPeer> members) {}
+
+    public QuorumSigner(
+            ReplicationGroup group, MemberChannels channels, PeerDirectory peerDirectory, DivergenceDetector roots) {
+        this.group = group;
+        this.channels = channels;
+        this.peerDirectory = peerDirectory;
+        this.roots = roots;
+    }
+
+    /**
+     * A checkpoint of a majority with at least some blocks. Callers that wait share one round of signatures.
+     *
+     * @param required how many signatures the caller needs. It gets fewer if only a majority can sign
+     */
+    public Checkpoint covering(BlockDb db, long blocks, int required) throws IOException {
+        int members = group.peers().size();
+        int signatures = required > members ? ALL : Math.max(required, members / 2 + 1);
+        CompletableFuture<Checkpoint> mine = new CompletableFuture<>();
+        for (; ; ) {
+            CompletableFuture<Checkpoint> round = rounds.compute(
+                    signatures, (key, last) -> last != null && mayServe(last, blocks, signatures) ? last : mine);
+            if (round == mine) {
+                break;
+            }
+            Checkpoint shared = Task.await(round);
+            if (shared.treeSize() >= blocks) {
+                return shared;
+            }
+        }
+        try {
+            Checkpoint signed = sign(db, signatures);
+            mine.complete(signed);
+            return signed;
+        } catch (IOException | RuntimeException | Error e) {
+            mine.completeExceptionally(e);
+            throw e;
+        }
+    }
+
+    private static boolean mayServe(CompletableFuture<Checkpoint> round, long blocks, int signatures) {
+        return !round.isDone()
+                || (QuorumReplies.arrived(round)
+                        && round.join().treeSize() >= blocks
+                        && round.join().signedNote().signatures().size() >= signatures);
+    }
+
+    private Checkpoint sign(BlockDb db, int signatures) throws IOException {
+        Ranking ranking = quickest;
+        List<RaftPeer> chosen = ranking.members().stream()
+                .filter(group.others()::contains)
+                .limit(signatures - 1)
+                .toList();
+        if (chosen.size() < signatures - 1 || ranking.term() != group.term()) {
+            return collect(db.cosign(db.checkpoint()), signatures);
+        }
+        // The others sign first. Waiting for them under this member's signing lock would block their own rounds.
+        RootReport tree = roots.ownRoot();
+        List<Checkpoint> others = ask(chosen, tree, db.engine());
+        Checkpoint own = db.engine().cosign(tree.blocks(), tree.root());
+        return others.size() == signatures - 1
+                ? others.stream().reduce(own, Checkpoint::withSignaturesOf)
+                : collect(own, signatures);
+    }
+
+    /** The checkpoints of those members that sign a tree soon. Each also counts as that member's report of the root. */
+    private List<Checkpoint> ask(List<RaftPeer> members, RootReport tree, Engine engine) throws IOException {
+        List<CompletableFuture<Checkpoint>> asked = new ArrayList<>();
+        for (RaftPeer member : members) {
+            roots.announceCommit(member);
+            asked.add(MemberService.sign(channels.to(member), tree, SLOW_MILLIS).thenApply(signed -> {
+                roots.record(new RootReport(member.getId().toString(), signed.treeSize(), signed.root()));
+                return signed;
+            }));
+        }
+        engine.sync(); // This member's own signature needs it next.
+        QuorumReplies.all(asked).join();
+        return asked.stream()
+                .filter(QuorumReplies::arrived)
+                .map(CompletableFuture::join)
+                .toList();
+    }
+
+    /**
+     * Asks all others to add their signatures to a checkpoint of this member.
+     *
+     * @param signatures how many are enough; at least a majority
+     * @throws CannotSignException if fewer members than a majority have signed it
+     */
+    public Checkpoint collect(Checkpoint own, int signatures) throws IOException {
+        Map.Entry<Checkpoint, Checkpoint> known = complete;
+        if (known != null && known.getKey().equals(own)) {
+            return known.getValue();
+        }
+        byte[] note = own.note().getBytes(UTF_8);
+        List<CompletableFuture<Checkpoint>> asked = new ArrayList<>();
+        List<CompletableFuture<Checkpoint>> expected = new ArrayList<>();
+        Ranking ranking = new Ranking(group.term(), new ConcurrentLinkedQueue<>());
+        for (RaftPeer member : group.others()) {
+            roots.announceCommit(member);
+            CompletableFuture<Checkpoint> answer = MemberService.cosign(channels.to(member), note, SIGN_MILLIS)
+                    .thenApply(signed -> {
+                        Checkpoint unused =
+                                own.withSignaturesOf(signed); // Fails if the member has signed something else.
+                        ranking.members().add(member);
+                        return signed;
+                    });
+            asked.add(answer);
+            if (!peerDirectory.wasUnreachable(member)) {
+                expected.add(answer);
+            }
+        }
+        int members = asked.size() + 1;
+        QuorumReplies.await(asked, signed -> true, members / 2);
+        quickest = ranking;
+        if (signatures > members / 2 + 1) {
+            QuorumReplies.all(expected)
+                    .completeOnTimeout(false, GRACE_MILLIS, TimeUnit.MILLISECONDS)
+                    .join();
+        }
+
+        List<Checkpoint> signed = asked.stream()
+                .filter(QuorumReplies::arrived)
+                .map(CompletableFuture::join)
+                .toList();
+        if (signed.size() < members / 2) {
+            throw new CannotSignException((signed.size() + 1) + " of " + members
+                    + " members have signed, which is no majority: "
+                    + String.join(
+                            "; ",
+                            asked.stream()
+                                    .map(QuorumReplies::failure)
+                                    .filter(why -> !why.isEmpty())
+                                    .toList()));
+        }
+        Checkpoint all = signed.stream().reduce(own, Checkpoint::withSignaturesOf);
+        if (signed.size() == asked.size()) {
+            complete = Map.entry(own, all);
+        }
+        return all;
+    }
+}

@@ -1,0 +1,95 @@
+package io.blockdb.server.admin;
+
+import io.blockdb.raft.ShardService;
+import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.node.UnavailableException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes a request for one ledger to a member that holds it. Members of every release understand this.
+ *
+ * <p>Threading: any thread.
+ */
+public final class LedgerRequestForwarder {
+    /** For verifying and erasing. */
+    public static final Duration WORK_PATIENCE = Duration.ofDays(1);
+
+    /** A read that takes longer is made on another member. */
+    private static final Duration READ_PATIENCE = Duration.ofSeconds(8);
+
+    private final @Nullable NodeShards shards;
+    private final NodeShards.@Nullable ServiceLocator<Http> members;
+    private volatile @Nullable Http own;
+
+    /** What a member offers for each shard that it holds. */
+    public interface Http {
+        /**
+         * Answers a request in HTTP/1.0.
+         *
+         * @throws UnavailableException if another member should be asked
+         */
+        Reply exchange(byte[] request) throws IOException;
+    }
+
+    /**
+     * A response.
+     *
+     * @param status its status
+     * @param headers lines such as {@code ETag: "1"}
+     * @param body its body
+     */
+    public record Reply(int status, List<String> headers, byte[] body) {}
+
+    LedgerRequestForwarder(Node node) {
+        this.shards = node.shards();
+        this.members = shards == null ? null : shards.offer(Http.class, READ_PATIENCE, shard -> new LocalHttp());
+    }
+
+    /** Sets what answers the other members. Returns false if none will ask, because every member holds everything. */
+    public boolean answerWith(Http server) {
+        own = server;
+        return shards != null;
+    }
+
+    /** Answers the other members. It is a class of its own, so that a single server loads nothing of Raft. */
+    private final class LocalHttp implements Http {
+        @Override
+        public Reply exchange(byte[] request) throws IOException {
+            Http server = own;
+            if (server == null) {
+                throw new NotServedException("the member takes no requests now");
+            }
+            try {
+                return server.exchange(request);
+            } catch (UnavailableException e) {
+                throw new NotServedException(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    /** Whether this member serves a shard itself. */
+    public boolean isHere(int shard) throws IOException {
+        return shards == null || shards.store().isHere(shard);
+    }
+
+    /**
+     * Has a holder of a shard answer a request.
+     *
+     * @param reads whether the request only reads, so that it may run twice
+     */
+    public CompletableFuture<Reply> ask(int shard, byte[] request, boolean reads) throws IOException {
+        ShardService<Http> service = Objects.requireNonNull(members).service();
+        return Objects.requireNonNull(shards)
+                .all()
+                .start(() -> reads
+                        ? service.call(shard, http -> http.exchange(request))
+                        : service.within(WORK_PATIENCE).callOnce(shard, http -> http.exchange(request)));
+    }
+}

@@ -1,0 +1,135 @@
+package io.blockdb.server.admin;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BackupOptions;
+import io.blockdb.db.BackupReport;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Commit;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.server.backup.BackupTask;
+import io.blockdb.server.backup.ClusterBackup;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.proofs.LedgerTarget;
+import io.blockdb.service.ErasedValue;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Maintenance;
+import io.blockdb.service.StoreException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Erases values, changes keys and writes backups. Backups go to the one directory that the configuration names, so that a caller cannot
+ * choose where the server writes.
+ *
+ * <p>Threading: any thread; one backup at a time.
+ */
+public final class MaintenanceService {
+    /** How long an erasure waits for the members of the cluster. Clients give up later. */
+    public static final Duration ERASE_PATIENCE = Duration.ofSeconds(10);
+
+    /** Excludes names that lead out of the directory, and hidden files. */
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
+
+    private final Node node;
+    private final @Nullable Path backups;
+    private final @Nullable ClusterBackup ofShards;
+    private final BackupTask continuous;
+    private final AtomicBoolean running = new AtomicBoolean();
+
+    MaintenanceService(Node node, @Nullable Path backups, BackupTask continuous) {
+        NodeShards shards = node.shards();
+        this.node = node;
+        this.backups = backups;
+        this.continuous = continuous;
+        this.ofShards = shards == null ? null : new ClusterBackup(shards);
+    }
+
+    /** The maintenance of a ledger, with the rights of a caller. A backup has all ledgers. */
+    public Maintenance of(LedgerTarget target) {
+        return new Guarded(target);
+    }
+
+    /** The directory of the backup with a name. */
+    public Path directory(String name) {
+        if (!NAME.matcher(name).matches()) {
+            throw new IllegalArgumentException("name must be 1 to 100 letters, digits, dots, dashes and underscores,"
+                    + " beginning with a letter or digit, is '" + name + "'");
+        }
+        if (backups == null) {
+            throw new StoreException(
+                    ErrorCode.CONFLICT,
+                    "this server writes no backups: set backup_dir in [database] of its configuration");
+        }
+        return backups.resolve(name).toAbsolutePath().normalize();
+    }
+
+    private final class Guarded implements Maintenance {
+        private final LedgerTarget target;
+
+        Guarded(LedgerTarget target) {
+            this.target = target;
+        }
+
+        /** The patience also covers the wait for the continuous backup. */
+        @Override
+        public ErasedValue erase(
+                TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
+                throws IOException {
+            Duration longest = Objects.requireNonNullElse(patience, ERASE_PATIENCE);
+            Node ledger = node.ledger(target.shard());
+            BlockDb db = ledger.database();
+            Author by = Author.parse(author).through(target.guard().confirmAdmin());
+            Commit commit = ledger.erase(table, key, sequence, reason, by.toString());
+            // Copies of the value may have been erased after it.
+            long last = Math.max(
+                    commit.sequence() + commit.entries() - 1, db.engine().newestErasure());
+            long begin = System.nanoTime();
+            List<ErasedValue.Member> members = ledger.awaitErased(commit, longest);
+            continuous.awaitErased(target.shard(), last, longest.minusNanos(System.nanoTime() - begin));
+            return new ErasedValue(
+                    commit,
+                    db.copiesOf(sequence),
+                    members,
+                    continuous.isOn() ? continuous.isPending(target.shard(), last) : null);
+        }
+
+        @Override
+        public KeyRotation rotateKey(boolean lost) throws IOException {
+            String unused = target.guard().confirmAdmin();
+            return node.ledger(target.shard()).rotateKey(lost);
+        }
+
+        /** One ledger needs no majority for a backup, but a leader confirms the right. */
+        @Override
+        public BackupReport backup(Path name, BackupOptions how, CopyProgress progress) throws IOException {
+            target.guard().now().requireAdmin();
+            if (!node.leaderId().isEmpty()) {
+                String unused = target.guard().confirmAdmin();
+            }
+            Path directory = directory(name.toString());
+            target.guard().logRead("backup", null, KeyRange.all());
+            if (!running.compareAndSet(false, true)) {
+                throw new RunningException("backup");
+            }
+            try {
+                Files.createDirectories(directory.getParent());
+                return ofShards != null
+                        ? ofShards.write(directory)
+                        : node.database().backup(directory, how, progress);
+            } finally {
+                running.set(false);
+            }
+        }
+    }
+}

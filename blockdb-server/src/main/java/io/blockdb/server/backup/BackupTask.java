@@ -1,0 +1,466 @@
+package io.blockdb.server.backup;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.bucket.Bucket;
+import io.blockdb.bucket.Buckets;
+import io.blockdb.db.BackupEncryption;
+import io.blockdb.db.BackupRefusedException;
+import io.blockdb.db.BackupShard;
+import io.blockdb.db.BackupSource;
+import io.blockdb.db.ContinuousBackup;
+import io.blockdb.db.DutyStatus;
+import io.blockdb.db.backup.BackupInUseException;
+import io.blockdb.db.copies.BucketMaintenance;
+import io.blockdb.db.copies.BucketPolicy;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
+import io.blockdb.server.config.BackupSettings;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.NodeDuties;
+import io.blockdb.server.metrics.Warnings;
+import io.blockdb.server.node.Node;
+import io.blockdb.settings.DatabaseSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the continuous backup while this node leads: the uploads in one thread, and all other duties in a second. It reads
+ * from the ledgers and keeps no queue, so a bucket that fails costs neither time nor space. The other members ask the
+ * bucket only how far an erasure is.
+ *
+ * <p>Threading: any thread.
+ */
+public final class BackupTask implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupTask.class);
+
+    /** Between two rounds while somebody waits for an erasure, or a cut needs a later one. */
+    private static final Duration HURRY = Duration.ofMillis(200);
+
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
+
+    /** Signing a large ledger for the first time is one long step. */
+    private static final Duration STUCK_AFTER = Duration.ofMinutes(30);
+
+    /** How long the last upload may hold up a server that stops. */
+    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(8);
+
+    /** The same for a leader whose successor can upload the rest. */
+    private static final Duration HANDOVER_PATIENCE = Duration.ofSeconds(3);
+
+    private final Node node;
+    private final Duration interval;
+
+    /** Between two looks at the work. A short lock needs its renewal and its pack sooner. */
+    private final Duration period;
+
+    private final Bucket dataDirectory;
+    private final String keyId;
+
+    /** Null if the settings name no bucket. */
+    private final @Nullable ContinuousBackup backup;
+
+    private final NodeBackupHost host;
+    private final Duty copying;
+
+    /** These three share a thread. A bucket that refuses one of them must not hold up the others. */
+    private final Duty erasing;
+
+    private final Duty locking;
+    private final Duty packing;
+
+    private volatile boolean leads;
+    private volatile boolean closing;
+    private volatile String stopped = "";
+
+    /** Who else writes to the bucket, as a sentence; or empty. */
+    private volatile String otherWriter = "";
+
+    /** The bucket has all that was written before this time, or since this node leads if that is later. */
+    private volatile long completeNanos;
+
+    /** How many threads wait for an erasure or a round. */
+    private final AtomicInteger waiting = new AtomicInteger();
+
+    @GuardedBy("this")
+    private long rounds;
+
+    /** Whether a round that began after {@link #close} has uploaded all blocks, or had none to upload. */
+    private volatile boolean uploaded;
+
+    /** Whether that round has also done the rest. */
+    private volatile boolean finished;
+
+    private volatile boolean lastWritesMissing;
+
+    /** When the next upload is due. Only the rounds use it. */
+    private long uploadAtNanos = System.nanoTime();
+
+    /** Shows each read of a shard as progress, because a first upload may take hours. */
+    private record Observed(BackupShard shard, List<Duty> duties) implements BackupShard {
+        @Override
+        public List<byte[]> syncedFrames(long from, long end) throws IOException {
+            duties.forEach(Duty::progress);
+            return shard.syncedFrames(from, end);
+        }
+
+        @Override
+        public BackupSource.Signed sign(long blocks) throws IOException {
+            duties.forEach(Duty::progress);
+            return shard.sign(blocks);
+        }
+    }
+
+    /** A piece of the maintenance. Returns whether there may be more to do. */
+    private interface Work {
+        boolean run(BucketMaintenance maintenance) throws IOException;
+    }
+
+    /** Begins to work, if the settings name a bucket. */
+    public BackupTask(Node node, ServerConfig config, NodeDuties duties) {
+        Path directory = config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().normalize();
+        Bucket bucket = config.backupBucket();
+        this.node = node;
+        this.interval = config.get(BackupSettings.INTERVAL);
+        Duration lock = config.get(BackupSettings.LOCK);
+        this.period = lock.isZero()
+                ? PAUSE_MAX
+                : Collections.min(List.of(PAUSE_MAX, lock.dividedBy(8).plus(HURRY)));
+        this.dataDirectory = Buckets.open(directory.toString(), Map.of());
+        BackupEncryption keys = readKeys(config);
+        this.keyId = keys.ids().stream().findFirst().orElse("");
+        this.host = new NodeBackupHost(node, config.clustered(), directory, bucket == null ? "" : bucket.url(), keyId);
+        this.copying = duty("backup", "writing the continuous backup", this::round)
+                .overdueAfter(Duration.ofHours(1))
+                .behind("seconds", () -> lag().toSeconds());
+        this.erasing = duty(
+                        "backup_erasure",
+                        "removing erased values from the backup",
+                        () -> maintain(work -> work.erase(closing || waiting.get() > 0)))
+                .check(
+                        DutyStatus.State.PAUSED,
+                        () -> blocksErasures() ? "it waits until the duty 'backup' works again" : null)
+                .check(DutyStatus.State.FAILING, () -> finding(BucketMaintenance::unfit))
+                .check(DutyStatus.State.FAILING, () -> finding(BucketMaintenance::archived))
+                .behind("values", () -> blocksErasures() ? -1 : erasuresLeft());
+        this.locking = duty(
+                        "backup_locks",
+                        "renewing the locks of the backup",
+                        () -> maintain(BucketMaintenance::renewLocks))
+                .check(DutyStatus.State.OVERDUE, () -> finding(BucketMaintenance::unlocked));
+        this.packing = duty(
+                        "backup_packs",
+                        "packing and repairing the backup",
+                        () -> maintain(work -> !closing && work.pack(dataDirectory)))
+                .check(DutyStatus.State.OVERDUE, () -> finding(BucketMaintenance::damage));
+        List<Duty> all = List.of(copying, erasing, locking, packing);
+        BackupFeed feed = BackupFeed.of(node);
+        List<BackupShard> shards = feed.shards().stream()
+                .<BackupShard>map(shard -> new Observed(shard, all))
+                .toList();
+        this.backup = bucket == null
+                ? null
+                : new ContinuousBackup(bucket, keys, BucketPolicy.of(lock), host, shards, feed.cuts());
+        all.forEach(duties.ofServer()::add);
+        if (backup != null) {
+            Duty.start("backup-maintenance", null, List.of(erasing, locking, packing));
+            copying.start();
+            copying.wake();
+        }
+    }
+
+    /** The start has checked the file. If it has gone since then, nothing is uploaded. */
+    private BackupEncryption readKeys(ServerConfig config) {
+        try {
+            return BackupSettings.encryption(config);
+        } catch (IOException e) {
+            stopped = e.getMessage() + ". Then start the server again";
+            return BackupEncryption.NONE;
+        }
+    }
+
+    /** The id of the key that encrypts the backup; empty if there is none. */
+    public String keyId() {
+        return keyId;
+    }
+
+    private @Nullable String finding(Function<BucketMaintenance, @Nullable String> question) {
+        return backup != null && leads ? question.apply(backup.maintenance()) : null;
+    }
+
+    private long erasuresLeft() {
+        return backup != null && leads ? backup.erasuresLeft() : 0;
+    }
+
+    /** Erasures follow the blocks. So while no block is copied, nobody knows how many of them wait. */
+    private boolean blocksErasures() {
+        return leads && (hasStopped() || isWaiting() || copying.keepsFailing());
+    }
+
+    private Duty duty(String name, String work, Duty.Step step) {
+        return new Duty(name, work, step)
+                .every(period)
+                .retryAfter(Collections.min(List.of(interval, Duration.ofSeconds(1))), PAUSE_MAX)
+                .awaitedWhen(() -> closing || waiting.get() > 0)
+                .stuckAfter(STUCK_AFTER);
+    }
+
+    /** Adds the metrics and the warning of the backup. */
+    public void bindTo(Metrics metrics, Warnings warnings) {
+        warnings.derive("backup", this::problem);
+        warnings.derive(
+                "backup_packs", () -> sentence("goes on without packs", finding(BucketMaintenance::packsBlocked)));
+        warnings.derive(
+                "backup_unsigned",
+                () -> sentence("lacks signatures of its newest blocks", finding(BucketMaintenance::unsigned)));
+        metrics.gauge("blockdb_backup_enabled", "1 if a continuous backup is configured.", () -> isOn() ? 1 : 0);
+        metrics.gauge(
+                "blockdb_backup_active", "1 if this server writes the continuous backup.", () -> isActive() ? 1 : 0);
+        metrics.gauge(
+                "blockdb_backup_stopped",
+                "1 if the continuous backup has stopped until the server starts again.",
+                () -> stopped.isEmpty() ? 0 : 1);
+        metrics.gauge(
+                "blockdb_backup_lag_seconds",
+                "Age of the newest moment that the continuous backup has in full.",
+                () -> (double) lag().toMillis() / 1000);
+        metrics.gauge(
+                "blockdb_backup_pending_erasures", "Erased values that the continuous backup has yet to remove.", () ->
+                        (double) erasuresLeft());
+    }
+
+    /** As {@link BucketMaintenance#lockedUntil}; null unless this node writes the backup. */
+    public @Nullable Instant lockedUntil() {
+        return backup != null && leads ? backup.maintenance().lockedUntil() : null;
+    }
+
+    /** Whether a backup is configured. */
+    public boolean isOn() {
+        return backup != null;
+    }
+
+    /** Whether this node writes the backup now. */
+    public boolean isActive() {
+        return leads && !isWaiting();
+    }
+
+    /** Whether this node would write the backup, but another database does. */
+    public boolean isWaiting() {
+        return !otherWriter.isEmpty();
+    }
+
+    /** Whether only a new start with other settings helps. */
+    public boolean hasStopped() {
+        return !stopped.isEmpty();
+    }
+
+    /** What is wrong, as a sentence; empty if nothing is. */
+    public String problem() {
+        return Stream.of(
+                        sentence("has stopped", stopped),
+                        sentence("fails, and is tried again", copying.failure()),
+                        sentence("waits", otherWriter),
+                        sentence("is damaged, and not yet repaired", finding(BucketMaintenance::damage)),
+                        sentence("cannot remove an erased value, and tries again", leads ? erasing.failure() : null),
+                        sentence("may still have an erased value", finding(BucketMaintenance::archived)),
+                        sentence("is not locked", finding(BucketMaintenance::unlocked)))
+                .filter(sentence -> !sentence.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    private static String sentence(String state, @Nullable String reason) {
+        return reason == null || reason.isEmpty() ? "" : "the continuous backup " + state + ": " + reason;
+    }
+
+    /** Writes that are older than this are in the backup. Zero unless this node writes it. */
+    public Duration lag() {
+        return leads ? Duration.ofNanos(System.nanoTime() - completeNanos) : Duration.ZERO;
+    }
+
+    /** Whether the bucket may still have the value that the entry with a sequence has erased. */
+    public boolean isPending(int shard, long erasure) {
+        return backup != null
+                && (backup.erasedBelow().isEmpty() || backup.erasedBelow().get(shard) <= erasure);
+    }
+
+    /** Waits until an erasure is no longer pending, or the time is over. */
+    public void awaitErased(int shard, long erasure, Duration patience) {
+        await(() -> closing || !isPending(shard, erasure), patience);
+    }
+
+    /** Waits until {@link #isPending} knows what the leader has done before this call, or the time is over. */
+    public synchronized void refresh(Duration patience) {
+        long wanted = rounds + 2; // The next one may have begun already.
+        await(() -> closing || leads || hasEnded(wanted), patience);
+    }
+
+    private synchronized boolean hasEnded(long round) {
+        return rounds >= round;
+    }
+
+    private synchronized void await(BooleanSupplier done, Duration patience) {
+        if (!isOn() || done.getAsBoolean()) {
+            return;
+        }
+        long deadline = System.nanoTime() + patience.toNanos();
+        if (waiting.incrementAndGet() == 1 || closing) {
+            copying.wake();
+        }
+        try {
+            while (!done.getAsBoolean() && !hasStopped() && deadline - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            waiting.decrementAndGet();
+        }
+    }
+
+    private StepResult round() throws IOException {
+        ContinuousBackup writer = Objects.requireNonNull(backup);
+        long begin = System.nanoTime();
+        boolean last = closing;
+        try {
+            if (hasStopped()) {
+                return StepResult.stopped(stopped);
+            }
+            if (finished || !node.opened().isDone()) {
+                finished = last;
+                return StepResult.STANDBY.nextIn(HURRY);
+            }
+            StepResult result = copy(writer, begin, last);
+            otherWriter = "";
+            erasing.wake();
+            boolean hurry = result.equals(StepResult.MORE) || waiting.get() > 0;
+            Duration untilDue = Duration.ofNanos(uploadAtNanos - System.nanoTime());
+            return result.nextIn(Collections.min(List.of(untilDue, hurry ? HURRY : PAUSE_MAX)));
+        } catch (BackupInUseException inUse) {
+            otherWriter = String.valueOf(inUse.getMessage());
+            finished = last;
+            return StepResult.paused(otherWriter);
+        } catch (BackupRefusedException refused) {
+            return stop(refused);
+        } finally {
+            endRound();
+        }
+    }
+
+    private StepResult stop(BackupRefusedException refused) {
+        stopped = refused.getMessage() + ". Then start the server again";
+        return StepResult.stopped(stopped);
+    }
+
+    private StepResult copy(ContinuousBackup writer, long begin, boolean last) throws IOException {
+        boolean leader = node.leaderId().equals(node.nodeId());
+        if (leader != leads) {
+            completeNanos = begin;
+            uploadAtNanos = begin;
+            writer.forget();
+        }
+        leads = leader;
+        if (!leader) {
+            finished = last;
+            uploadAtNanos = begin + interval.toNanos();
+            follow(writer);
+            return StepResult.STANDBY;
+        }
+        if (begin - uploadAtNanos < 0 && waiting.get() == 0) {
+            writer.watch();
+            return StepResult.DONE;
+        }
+        if (!writer.copy()) {
+            uploadAtNanos = begin + Math.min(interval.toNanos(), HURRY.toNanos());
+            return StepResult.MORE;
+        }
+        completeNanos = begin;
+        uploadAtNanos = begin + interval.toNanos();
+        uploaded = last;
+        host.rememberBackup();
+        if (last
+                && (writer.erasuresLeft() == 0
+                        || erasing.failure() != null
+                        || finding(BucketMaintenance::archived) != null)) {
+            writer.copyStamps(dataDirectory);
+            writer.release();
+            finished = true;
+        }
+        return StepResult.DONE;
+    }
+
+    /** A follower also looks until it has seen the backup once, so that it can miss it, or its key, before it leads. */
+    private void follow(ContinuousBackup writer) throws IOException {
+        if (!closing && waiting.get() > 0) {
+            writer.follow();
+        } else if (!closing && !host.hasSeenBackup() && writer.exists()) {
+            writer.requireKey();
+            host.rememberBackup();
+        }
+    }
+
+    private StepResult maintain(Work work) throws IOException {
+        if (!leads || hasStopped() || finished) {
+            return StepResult.STANDBY;
+        }
+        try {
+            // Without a pause, one duty would keep the thread until it has nothing left to do.
+            return work.run(Objects.requireNonNull(backup).maintenance())
+                    ? StepResult.MORE.nextIn(Duration.ofMillis(1))
+                    : StepResult.DONE;
+        } catch (BackupRefusedException refused) {
+            return stop(refused);
+        } finally {
+            wakeWaiters();
+        }
+    }
+
+    private synchronized void endRound() {
+        rounds++;
+        notifyAll();
+    }
+
+    private synchronized void wakeWaiters() {
+        notifyAll();
+    }
+
+    /** After {@link #close}: whether the last upload has failed, and no other member can make up for it. */
+    public boolean lacksLastWrites() {
+        return lastWritesMissing;
+    }
+
+    /** Uploads the last blocks if that is quick. The next start or the next leader uploads what is left. */
+    @Override
+    public void close() {
+        if (closing) {
+            return;
+        }
+        closing = true;
+        wakeWaiters();
+        boolean alone = isOn()
+                && (node.clusterRole() == null
+                        || (leads && node.cluster().members().size() == 1));
+        await(() -> finished, alone ? CLOSE_PATIENCE : HANDOVER_PATIENCE);
+        List.of(copying, erasing, locking, packing).forEach(Duty::interrupt);
+        if (leads && !uploaded) {
+            LOG.error(
+                    "the last upload has not succeeded, so the backup may lack the last writes: {}",
+                    problem().isEmpty() ? "it has taken too long" : problem());
+            lastWritesMissing = alone;
+        }
+    }
+}

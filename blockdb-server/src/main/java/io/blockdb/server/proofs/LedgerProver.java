@@ -1,0 +1,196 @@
+package io.blockdb.server.proofs;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.OpenPart;
+import io.blockdb.db.TransactionOutcome;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.WriteProof;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.EntryKey;
+import io.blockdb.service.LedgerEvidence;
+import io.blockdb.service.LocalProofs;
+import io.blockdb.service.ReceiptRights;
+import io.blockdb.service.Task;
+import io.blockdb.shards.OutcomeEntry;
+import io.blockdb.shards.Shards;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes proofs from a ledger that this server holds. It checks no rights.
+ *
+ * <p>Threading: any thread. Calls block.
+ */
+final class LedgerProver implements MemberProofCalls {
+    private final Node node;
+
+    /** Whether receipts and consistency proofs wait until this replica has every acknowledged write. */
+    private final boolean catchesUp;
+
+    /** Null without shards. */
+    private final @Nullable NodeShards shards;
+
+    /** How many members sign the evidence of a write, if it is cosigned. */
+    private final int signatures;
+
+    LedgerProver(Node node, @Nullable NodeShards shards, boolean catchesUp) {
+        this(node, shards, catchesUp, ProofService.ALL_SIGNATURES);
+    }
+
+    private LedgerProver(Node node, @Nullable NodeShards shards, boolean catchesUp, int signatures) {
+        this.shards = shards;
+        this.node = node;
+        this.catchesUp = catchesUp;
+        this.signatures = signatures;
+    }
+
+    /** The same prover for a caller that requires only some members to sign its evidence. */
+    LedgerProver requiring(int required) {
+        return new LedgerProver(node, shards, catchesUp, required);
+    }
+
+    @Override
+    public @Nullable Receipt receipt(TableName table, byte[] key, long sequence, boolean cosigned) throws IOException {
+        BlockDb db = catchesUp ? current() : node.database();
+        Receipt receipt = sequence < 0 ? db.receipt(table, key) : signed(db, sequence);
+        if (receipt == null || !Arrays.equals(receipt.key(), key)) {
+            return null;
+        }
+        return cosigned ? db.receipt(receipt.sequence(), node.cosignedCheckpoint()) : receipt;
+    }
+
+    @Override
+    public Receipt receiptAt(long sequence, boolean cosigned) throws IOException {
+        BlockDb db = catchesUp ? current() : node.database();
+        Receipt receipt = signed(db, sequence);
+        return cosigned ? db.receipt(sequence, node.cosignedCheckpoint()) : receipt;
+    }
+
+    private static Receipt signed(BlockDb db, long sequence) throws IOException {
+        return new LocalProofs(db, false).receipt(EntryKey.of(sequence));
+    }
+
+    @Override
+    public StateProof state(StateRequest request) throws IOException {
+        return state(request, () -> {});
+    }
+
+    /** @param beforeReading runs after the wait for a root, and before the page takes memory */
+    StateProof state(StateRequest request, Runnable beforeReading) throws IOException {
+        awaitEntries(request.table());
+        BlockDb db = node.database();
+        StateProof proof = db.provedTables().prove(request.question(), request.limit(), beforeReading);
+        if (!request.cosigned()) {
+            return proof;
+        }
+        try {
+            Checkpoint all = node.cosigned(Checkpoint.parse(proof.receipt().checkpoint()));
+            return new StateProof(
+                    db.receipt(proof.receipt().sequence(), all), proof.next(), proof.runs(), proof.entries());
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a checkpoint that was just signed cannot be parsed", e);
+        }
+    }
+
+    /** Waits until the acknowledged writes to a table are entries of this replica. */
+    void awaitEntries(TableName table) throws IOException {
+        BlockDb db = catchesUp ? current() : node.database();
+        if (shards != null && finishParts(shards.all(), db, table)) {
+            Task.await(node.awaitCurrent(Consistency.LINEARIZABLE, 0));
+        }
+    }
+
+    /**
+     * A transaction over shards is acknowledged before its parts have written their entries. A proof shows only entries, so
+     * the parts of committed transactions are finished first. Returns whether there were any.
+     */
+    private static boolean finishParts(Shards all, BlockDb db, TableName table) throws IOException {
+        boolean any = false;
+        for (OpenPart part : db.shard().open(db.snapshot())) {
+            OutcomeEntry outcomeEntry =
+                    part.keys().writtenTables().contains(table) ? all.decision(part.transaction()) : null;
+            if (outcomeEntry != null) {
+                all.complete(part.transaction(), outcomeEntry);
+                any = true;
+            }
+        }
+        return any;
+    }
+
+    @Override
+    public GrowthProof growth(long from, long to) throws IOException {
+        BlockDb db = catchesUp ? current() : node.database();
+        Checkpoint newest = db.newestCheckpoint();
+        if (newest == null || newest.treeSize() < from) {
+            newest = db.checkpoint();
+        }
+        long end = to < 0 ? newest.treeSize() : to;
+        return new GrowthProof(db.consistency(from, end), newest.treeSize() == end ? newest.note() : null);
+    }
+
+    @Override
+    public Signed checkpoint(boolean cosigned) throws IOException {
+        BlockDb db = current();
+        Checkpoint signed = cosigned ? node.cosignedCheckpoint() : db.checkpoint();
+        return new Signed(
+                signed.origin().ledgerId(),
+                signed.treeSize(),
+                signed.note(),
+                db.keys().stream().map(key -> key.key().toString()).toList());
+    }
+
+    @Override
+    public Bundle.@Nullable Part part(String transaction, boolean cosigned) throws IOException {
+        BlockDb db = current();
+        TransactionOutcome outcome = db.transactions().outcome(transaction);
+        if (outcome == null || !outcome.committed()) {
+            return null;
+        }
+        Receipt receipt =
+                cosigned ? db.receipt(outcome.sequence(), node.cosignedCheckpoint()) : db.receipt(outcome.sequence());
+        return evidence(db, cosigned).part(receipt);
+    }
+
+    @Override
+    public MomentProof.Ledger moment(
+            long height, @Nullable Long micros, boolean inCut, ReceiptRights rights, boolean cosigned)
+            throws IOException {
+        return evidence(current(), cosigned).moment(height, micros, inCut, rights);
+    }
+
+    @Override
+    public Optional<WriteProof> ofRequest(String author, byte[] requestId, boolean cosigned) throws IOException {
+        // A write is final. Only a replica that lacks it must catch up.
+        WriteProof known = evidence(node.database(), cosigned).ofRequest(author, requestId);
+        return Optional.ofNullable(
+                known != null ? known : evidence(current(), cosigned).ofRequest(author, requestId));
+    }
+
+    @Override
+    public Optional<WriteProof> ofTransaction(String id, boolean cosigned) throws IOException {
+        return Optional.ofNullable(evidence(current(), cosigned).ofTransaction(id));
+    }
+
+    private LedgerEvidence evidence(BlockDb db, boolean cosigned) {
+        return cosigned
+                ? new LedgerEvidence(
+                        db, node::cosignedCheckpoint, blocks -> node.cosignedCheckpoint(blocks, signatures))
+                : new LedgerEvidence(db, db::checkpoint, null);
+    }
+
+    private BlockDb current() throws IOException {
+        Task.await(node.awaitCurrent(Consistency.LINEARIZABLE, 0));
+        return node.database();
+    }
+}

@@ -1,0 +1,416 @@
+package io.blockdb.server.proofs;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CommitRecord;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.WriteProof;
+import io.blockdb.raft.ShardService;
+import io.blockdb.server.anchors.AnchorScheduler;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.security.AccessGuard;
+import io.blockdb.server.security.Caller;
+import io.blockdb.server.security.ForbiddenException;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Cut;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ReceiptRights;
+import io.blockdb.service.StoreException;
+import io.blockdb.service.Task;
+import io.blockdb.shards.OutcomeEntry;
+import io.blockdb.shards.Shards;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the proofs that LEDGER.md defines: receipts, checkpoints, consistency proofs, and the bundles of transactions.
+ *
+ * <p>Threading: any thread. Calls block.
+ */
+public final class ProofService {
+    /** As a number of signatures: those of a majority, and of every other member that answers in time. */
+    public static final int ALL_SIGNATURES = Integer.MAX_VALUE;
+
+    /** A replica may have to read blocks back before it signs them. */
+    private static final Duration PATIENCE = Duration.ofSeconds(40);
+
+    private static final Pattern TRANSACTION = Pattern.compile("[!-~]{1,128}");
+    private static final TableName TRANSACTIONS = TableName.of("_tx");
+
+    private final Node node;
+    private final EndorsementService endorsements;
+    private final EvidenceFiles evidence;
+    private final NodeShards.@Nullable ServiceLocator<MemberProofCalls> provers;
+
+    public ProofService(Node node, AnchorScheduler anchors) {
+        NodeShards shards = node.shards();
+        this.node = node;
+        this.endorsements = new EndorsementService(node, anchors);
+        this.evidence = new EvidenceFiles(node, anchors);
+        this.provers = shards == null
+                ? null
+                : shards.offer(MemberProofCalls.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), shards, true));
+    }
+
+    /** Adds cosignatures and time stamps to these proofs. */
+    public EndorsementService endorsements() {
+        return endorsements;
+    }
+
+    /** Puts these proofs into evidence files. */
+    public EvidenceFiles evidence() {
+        return evidence;
+    }
+
+    private BlockDb database(LedgerTarget target) throws IOException {
+        return node.ledger(target.shard()).database();
+    }
+
+    /** The caller with the rights that hold for what was just read of a ledger. Shard 0 has the rights itself. */
+    public static Caller reader(LedgerTarget target) throws IOException {
+        AccessGuard guard = target.guard();
+        return target.shard() == 0 ? guard.now() : Task.await(guard.current(Consistency.LINEARIZABLE, 0));
+    }
+
+    /**
+     * The receipt of an entry of a key, or null if there is none.
+     *
+     * @param sequence the entry's sequence, or -1 for the newest entry
+     */
+    public @Nullable Receipt receipt(LedgerTarget target, TableName table, byte[] key, long sequence, boolean cosigned)
+            throws IOException {
+        // Only the entry of an erasure says whose it is. So a reader learns nothing of one that it does not get.
+        boolean erasure = table.equals(ReceiptRights.ERASURES);
+        if (!erasure) {
+            requireReceipt(target.guard().now(), table, key, null);
+        }
+        Receipt receipt = of(target, prover -> Optional.ofNullable(prover.receipt(table, key, sequence, cosigned)))
+                .orElse(null);
+        if (receipt != null) {
+            return shown(target, isHere(target) ? target.guard().now() : reader(target), receipt);
+        }
+        if (erasure) {
+            target.guard().now().requireAudit();
+        }
+        return null;
+    }
+
+    /** The receipt of the entry with a sequence. */
+    public Receipt receipt(LedgerTarget target, long sequence, boolean cosigned) throws IOException {
+        Receipt receipt = of(target, prover -> prover.receiptAt(sequence, cosigned));
+        return shown(target, reader(target), receipt);
+    }
+
+    /**
+     * One page of a proof of state.
+     *
+     * @param beforeReading runs after the wait for a root, and before the page takes memory; it may run twice
+     */
+    public StateProof state(LedgerTarget target, StateRequest request, Runnable beforeReading) throws IOException {
+        boolean unused = seesValue(target.guard().now(), request.table());
+        switch (request.kind()) {
+            case KEY, HISTORY -> target.guard().logRead("proof", request.table(), request.key());
+            case PREFIX -> target.guard().logRead("proof", request.table(), KeyRange.prefix(request.key()));
+            case RANGE ->
+                target.guard().logRead("proof", request.table(), KeyRange.between(request.key(), request.end()));
+        }
+        boolean here = isHere(target);
+        if (!here) {
+            beforeReading.run();
+        }
+        StateProof proof = here
+                ? new LedgerProver(node.ledger(target.shard()), node.shards(), false).state(request, beforeReading)
+                : ask(target.shard(), prover -> prover.state(request));
+        return seesValue(here ? target.guard().now() : reader(target), request.table()) ? proof : proof.withheld();
+    }
+
+    /** Waits until the next proof of a ledger covers every acknowledged write. Other members do that by themselves. */
+    public void awaitCurrent(LedgerTarget target) throws IOException {
+        if (isHere(target)) {
+            Task.await(node.ledger(target.shard()).awaitCurrent(Consistency.LINEARIZABLE, 0));
+        }
+    }
+
+    /** Whether this member holds a ledger. */
+    public boolean isHere(LedgerTarget target) throws IOException {
+        NodeShards shards = node.shards();
+        return shards == null || shards.store().isHere(target.shard());
+    }
+
+    /** Asks this member's replica as it is, or else a member that holds the ledger. */
+    private <R> R of(LedgerTarget target, ShardService.Call<MemberProofCalls, R> call) throws IOException {
+        return isHere(target)
+                ? call.on(new LedgerProver(node.ledger(target.shard()), node.shards(), false))
+                : ask(target.shard(), call);
+    }
+
+    /** A reader gets the system entries about its tables with their values, but not the reason of an erasure. */
+    private static Receipt shown(LedgerTarget target, Caller caller, Receipt receipt) throws IOException {
+        TableName table = TableName.of(receipt.table());
+        requireReceipt(caller, table, receipt.key(), receipt.value());
+        target.guard().logRead("receipt", table, receipt.key());
+        boolean open = table.isSystem() && !table.isWithheld() && !table.equals(ReceiptRights.ERASURES);
+        return open || caller.mayRead(table) ? receipt : receipt.withheld();
+    }
+
+    private static void requireReceipt(Caller caller, TableName table, byte[] key, byte @Nullable [] value)
+            throws IOException {
+        if (!caller.receiptRights().sees(table, key, value)) {
+            caller.requireAudit();
+        }
+    }
+
+    /**
+     * A caller who may audit but not read gets the proof without the value. A caller who may do neither must not learn
+     * that the entry exists.
+     */
+    private static boolean seesValue(Caller caller, TableName table) {
+        boolean reads = caller.mayRead(table);
+        if (!reads && !caller.mayAudit()) {
+            caller.requireRead(table);
+        }
+        return reads;
+    }
+
+    /**
+     * The evidence of a moment, for a read of a table.
+     *
+     * @param at what has led to the moment
+     */
+    public MomentProof moment(LedgerTarget target, TableName table, Moment moment, ReadPoint at, boolean cosigned)
+            throws IOException {
+        Caller caller = Task.await(target.guard().current(Consistency.LINEARIZABLE, 0));
+        boolean unused = seesValue(caller, table);
+        ReceiptRights rights = caller.receiptRights();
+        Cut cut = moment.cut();
+        NodeShards shards = node.shards();
+        if (shards == null || !cut.hasShards()) {
+            return moment(target.shard(), cut.height(0), at, false, rights, cosigned);
+        }
+        long unusedEntries = moment.entries(); // Fails if a shard lacks its block.
+        List<String> late = shards.all().reads().late(table, cut);
+        List<MomentProof> all =
+                shards.all().each(shard -> moment(shard, cut.height(shard), at, true, rights, cosigned));
+        return new MomentProof(
+                all.stream().flatMap(each -> each.ledgers().stream()).toList(),
+                late,
+                all.stream().flatMap(each -> each.headers().stream()).toList());
+    }
+
+    /** The moment in one ledger. Where the caller may see no entry of a block, it gets the header alone. */
+    private MomentProof moment(
+            int shard, long height, ReadPoint at, boolean inCut, ReceiptRights rights, boolean cosigned)
+            throws IOException {
+        // A block that is fixed shows its time in answer to any time.
+        Long micros = at.cut() != null ? Long.valueOf(0) : at.micros();
+        boolean fixed = inCut || at.cut() != null;
+        MomentProof.Ledger seen = ask(shard, prover -> prover.moment(height, micros, fixed, rights, cosigned));
+        if (micros == null || rights.audits() || (seen.block() != null && seen.next() != null)) {
+            return new MomentProof(List.of(seen), List.of());
+        }
+        MomentProof.Ledger all =
+                ask(shard, prover -> prover.moment(height, micros, fixed, ReceiptRights.ALL, cosigned));
+        List<MomentProof.Header> headers = Stream.of(all.block(), all.next())
+                .filter(Objects::nonNull)
+                .map(MomentProof.Header::of)
+                .toList();
+        boolean same = all.height() == seen.height() && all.checkpoint().equals(seen.checkpoint());
+        MomentProof.Ledger ledger = same ? seen : new MomentProof.Ledger(all.height(), all.checkpoint(), null, null);
+        return new MomentProof(List.of(ledger), List.of(), headers);
+    }
+
+    /** The newest checkpoint, or a new one if that has fewer blocks than asked. */
+    public Checkpoint checkpoint(LedgerTarget target, long atLeast, boolean cosigned) throws IOException {
+        BlockDb db = database(target);
+        long blocks = db.snapshot().height() + 1;
+        if (atLeast > blocks) {
+            throw new StoreException(
+                    ErrorCode.NOT_FOUND, "there is no checkpoint of " + atLeast + " blocks: the ledger has " + blocks);
+        }
+        Checkpoint newest = cosigned ? node.ledger(target.shard()).cosignedCheckpoint() : db.newestCheckpoint();
+        return newest == null || newest.treeSize() < atLeast ? db.checkpoint() : newest;
+    }
+
+    /** As {@link MemberProofCalls#growth}. */
+    public GrowthProof growth(LedgerTarget target, long from, long to) throws IOException {
+        return of(target, prover -> prover.growth(from, to));
+    }
+
+    /** As {@link BlockDb#keys}. */
+    public List<LedgerKey> keys(LedgerTarget target) throws IOException {
+        return database(target).keys();
+    }
+
+    private <R> R ask(int shard, ShardService.Call<MemberProofCalls, R> call) throws IOException {
+        return provers == null
+                ? call.on(new LedgerProver(node, null, true))
+                : provers.service().call(shard, call);
+    }
+
+    /** The calls between members carry no number, so the replica of another member collects all signatures. */
+    private <R> R ask(int shard, int signatures, ShardService.Call<MemberProofCalls, R> call) throws IOException {
+        return ask(shard, prover -> call.on(prover instanceof LedgerProver here ? here.requiring(signatures) : prover));
+    }
+
+    /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
+    public List<MemberProofCalls.Signed> checkpoints(boolean cosigned) throws IOException {
+        ShardService.Call<Integer, MemberProofCalls.Signed> sign = shard -> ask(shard, prover -> prover.checkpoint(cosigned));
+        NodeShards shards = node.shards();
+        return shards == null ? List.of(sign.on(0)) : shards.all().each(sign);
+    }
+
+    /**
+     * The proof of all that a transaction has written.
+     *
+     * @throws StoreException unless a ledger has its commit
+     */
+    public Bundle bundle(AccessGuard guard, String id, boolean cosigned) throws IOException {
+        List<Bundle.Part> parts = new ArrayList<>();
+        for (int shard : completed(id)) {
+            Optional<Bundle.Part> part = ask(shard, prover -> Optional.ofNullable(prover.part(id, cosigned)));
+            parts.add(part.orElseThrow(() -> notCommitted(id)));
+        }
+        if (parts.isEmpty()) {
+            throw notCommitted(id);
+        }
+        Bundle bundle = new Bundle(parts);
+        checkRights(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), bundle);
+        return bundle;
+    }
+
+    /**
+     * The evidence of the batch that the caller has written with a request id, or null if there is none.
+     *
+     * @param signatures how many members the caller requires to sign
+     */
+    public @Nullable WriteProof ofRequest(LedgerTarget home, Author onBehalfOf, byte[] requestId, int signatures)
+            throws IOException {
+        Caller caller = Task.await(home.guard().current(Consistency.LINEARIZABLE, 0));
+        String author = onBehalfOf.through(caller.id()).toString();
+        WriteProof batch = ask(home.shard(), signatures, prover -> prover.ofRequest(author, requestId, signatures > 1))
+                .orElse(null);
+        if (batch == null) {
+            return null;
+        }
+        Bundle.Part part = batch.parts().get(0);
+        EntryLeaf last = leaf(part.entries().get(part.entries().size() - 1));
+        if (node.shards() == null || !last.isOf(TRANSACTIONS)) {
+            return batch;
+        }
+        WriteProof all = ofTransaction(home.guard(), new String(last.key(), StandardCharsets.UTF_8), signatures);
+        return all == null ? null : new WriteProof(all.parts(), part.outcome(), all.salts());
+    }
+
+    /** The evidence of a transaction that the caller has committed, or null if there is none. */
+    public @Nullable WriteProof ofTransaction(AccessGuard guard, String id, int signatures) throws IOException {
+        List<Bundle.Part> parts = new ArrayList<>();
+        List<byte @Nullable []> salts = new ArrayList<>();
+        for (int shard : completed(id)) {
+            WriteProof part = ask(shard, signatures, prover -> prover.ofTransaction(id, signatures > 1))
+                    .orElse(null);
+            if (part == null) {
+                return null;
+            }
+            parts.addAll(part.parts());
+            salts.addAll(part.salts());
+        }
+        Caller caller = Task.await(guard.current(Consistency.LINEARIZABLE, 0));
+        return !parts.isEmpty()
+                        && caller.wrote(leaf(parts.get(0).outcome().entry()).author())
+                ? new WriteProof(parts, null, salts)
+                : null;
+    }
+
+    /** The first part with the entry before its writes. Null if that is not needed, or if the caller may not see it. */
+    public Bundle.@Nullable Part start(LedgerTarget home, WriteProof proof) throws IOException {
+        if (proof.showsStart()) {
+            return null;
+        }
+        Bundle.Part part = proof.parts().get(0);
+        Receipt before = of(home, prover -> prover.receiptAt(part.firstSequence() - 1, false));
+        return sees(home.guard().now(), before.entry()) ? part.withPrevious(before) : null;
+    }
+
+    private static StoreException notCommitted(String id) {
+        String shown = TRANSACTION.matcher(id).matches() ? "transaction '" + id + "'" : "such a transaction";
+        return new StoreException(
+                ErrorCode.NOT_FOUND,
+                "no ledger has a commit of " + shown + ": it is unknown, open or aborted, or it has written nothing");
+    }
+
+    /** Finishes the parts of a committed transaction, and returns its shards, the home first. Decides nothing. */
+    private List<Integer> completed(String id) throws IOException {
+        if (!TRANSACTION.matcher(id).matches()) {
+            return List.of();
+        }
+        NodeShards shards = node.shards();
+        if (shards == null) {
+            return List.of(0);
+        }
+        Shards all = shards.all();
+        OutcomeEntry outcomeEntry = all.decision(id);
+        if (outcomeEntry == null) {
+            return List.of();
+        }
+        all.complete(id, outcomeEntry);
+        List<Integer> used = new ArrayList<>(List.of(outcomeEntry.shard()));
+        for (CommitRecord.Part part :
+                Objects.requireNonNull(outcomeEntry.decision()).parts()) {
+            used.add(all.layout().shardOf(part.ledger()));
+        }
+        return used;
+    }
+
+    /** The caller must be allowed to see every entry. The outcomes come with the entries. */
+    private static void checkRights(Caller caller, Bundle bundle) {
+        Bundle.Part home = bundle.parts().get(0);
+        List<byte[]> entries =
+                bundle.parts().stream().flatMap(part -> part.entries().stream()).toList();
+        for (byte[] entry : entries.isEmpty() ? List.of(home.outcome().entry()) : entries) {
+            if (!sees(caller, entry)) {
+                caller.requireAudit();
+            }
+        }
+        byte[] previous = home.previous();
+        if (previous != null && !sees(caller, previous)) {
+            throw new ForbiddenException("the bundle includes the entry before the transaction, which you may not read:"
+                    + " ask an auditor for it");
+        }
+    }
+
+    private static boolean sees(Caller caller, byte[] entry) {
+        EntryLeaf leaf = leaf(entry);
+        return caller.mayAudit()
+                || caller.mayRead(leaf.table())
+                || (!caller.id().isEmpty() && caller.wrote(leaf.author()));
+    }
+
+    private static EntryLeaf leaf(byte[] entry) {
+        try {
+            return EntryLeaf.parse(entry, 0, entry.length);
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a replica has sent an invalid entry", e);
+        }
+    }
+}

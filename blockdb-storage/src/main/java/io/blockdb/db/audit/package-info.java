@@ -1,9 +1,0 @@
-/**
- * Verification: reads and checks every byte of a database, on request or slowly in the background.
- *
- * <p>Not API: it may change without notice. Programs use {@code io.blockdb.db}.
- */
-@NullMarked
-package io.blockdb.db.audit;
-
-import org.jspecify.annotations.NullMarked;

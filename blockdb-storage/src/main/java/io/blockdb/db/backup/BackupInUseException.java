@@ -1,0 +1,12 @@
+package io.blockdb.db.backup;
+
+import java.io.IOException;
+
+/** Another database writes the continuous backup. Nothing was changed, and a later attempt may succeed. */
+public final class BackupInUseException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    BackupInUseException(String message) {
+        super(message);
+    }
+}

@@ -1,0 +1,160 @@
+package io.blockdb.db.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.db.BackupEncryption;
+import io.blockdb.db.BackupRefusedException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Objects;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Encrypts each object, and each part of a pack, with AES-256-GCM. docs/formats.md describes the bytes.
+ *
+ * <p>A key that is missing or wrong is a {@link BackupRefusedException}. It must never be a {@link CorruptionException},
+ * because a writer replaces damaged objects.
+ *
+ * <p>Threading: any thread.
+ */
+final class BucketCipher {
+    private static final int VERSION = 3;
+    private static final int ID_AT = 2;
+    private static final int SALT_AT = ID_AT + 8;
+    private static final int HEAD_LENGTH = SALT_AT + 32;
+    private static final int TAG_LENGTH = 16;
+    private static final int LENGTH_MIN = HEAD_LENGTH + TAG_LENGTH + Integer.BYTES;
+
+    /**
+     * The plain bytes under one tag. The JVM uses the processor's AES instructions only after some thousand calls, and is 30
+     * times slower until then. With one call for each object, a restore never gets there.
+     */
+    private static final int SEGMENT_LENGTH = 4096;
+
+    private final BackupEncryption keys;
+    private final String url;
+    private final SecureRandom random = new SecureRandom();
+
+    /** Whether the backup is known to be encrypted. Only then is a plain object damage, and no wrong setting. */
+    private volatile boolean confirmed;
+
+    BucketCipher(BackupEncryption keys, String url) {
+        this.keys = keys;
+        this.url = url;
+    }
+
+    boolean isOn() {
+        return !keys.ids().isEmpty();
+    }
+
+    /** Notes that the mark calls the backup encrypted. */
+    void confirm() {
+        confirmed = true;
+    }
+
+    /** @param part its number in a pack, or 0 */
+    byte[] encrypt(String name, long part, byte[] plain) {
+        if (!isOn()) {
+            return plain;
+        }
+        String id = keys.ids().get(0);
+        byte[] salt = new byte[HEAD_LENGTH - SALT_AT];
+        random.nextBytes(salt);
+        // The kind stays in front. So an older release sees a newer format, and no damage that it would repair.
+        ByteBuffer out = ByteBuffer.allocate(plain.length + LENGTH_MIN + plain.length / SEGMENT_LENGTH * TAG_LENGTH)
+                .put(plain.length == 0 ? 0 : plain[0]);
+        byte[] object = out.put((byte) VERSION)
+                .put(HexFormat.of().parseHex(id))
+                .put(salt)
+                .array();
+        try {
+            convert(Cipher.ENCRYPT_MODE, Objects.requireNonNull(keys.derive(id, salt)), name, part, plain, object);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK cannot encrypt with AES-256-GCM", e);
+        }
+        int end = object.length - Integer.BYTES;
+        return out.putInt(end, BucketFormat.crc(object, end)).array();
+    }
+
+    /** Undoes {@link #encrypt}. */
+    byte[] decrypt(String name, long part, byte[] object) throws IOException {
+        boolean encrypted = object.length >= LENGTH_MIN && object[1] == VERSION;
+        if (!encrypted && !isOn()) {
+            return object;
+        }
+        BucketFormat.checkSum(name, object);
+        if (!encrypted) {
+            BucketFormat.checkVersion(name, object[1] & 0xff);
+            throw confirmed
+                    ? new CorruptionException(name, 0, 0, "expected an encrypted object, found a plain one")
+                    : new BackupRefusedException(
+                            url + " is not encrypted, but a backup key is given: " + name + " is"
+                                    + " plain. To begin an encrypted backup, choose a new URL. To use this one, leave the key out");
+        }
+        String id = HexFormat.of().formatHex(object, ID_AT, SALT_AT);
+        byte[] key = keys.derive(id, Arrays.copyOfRange(object, SALT_AT, HEAD_LENGTH));
+        if (key == null) {
+            throw lacksKey(name + " needs the key " + id);
+        }
+        int body = object.length - LENGTH_MIN;
+        if (body % (SEGMENT_LENGTH + TAG_LENGTH) >= SEGMENT_LENGTH) {
+            throw new CorruptionException(
+                    name, 0, 0, "the object was changed: it ends within a tag, or after a full segment");
+        }
+        byte[] plain = new byte[body - body / (SEGMENT_LENGTH + TAG_LENGTH) * TAG_LENGTH];
+        try {
+            convert(Cipher.DECRYPT_MODE, key, name, part, plain, object);
+            confirm();
+            return plain;
+        } catch (AEADBadTagException e) {
+            throw new CorruptionException(name, 0, 0, "the object was changed, or was encrypted for another name");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK cannot decrypt with AES-256-GCM", e);
+        }
+    }
+
+    BackupRefusedException lacksKey(String evidence) {
+        return new BackupRefusedException(url + " is encrypted, and "
+                + (isOn() ? "the key file has only " + String.join(", ", keys.ids()) : "no backup key is given") + ": "
+                + evidence + ". Name the right key file with --backup-key, or in the server's setting backup.key_file");
+    }
+
+    /**
+     * Fills one of the two arrays from the other. Each object has a key of its own, so the nonce is the segment's number. Only
+     * the last segment is not full, so an object cannot be cut after a tag.
+     */
+    private static void convert(int mode, byte[] key, String name, long part, byte[] plain, byte[] object)
+            throws GeneralSecurityException {
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        SecretKeySpec secret = new SecretKeySpec(key, "AES");
+        byte[] place = (name + " " + part).getBytes(UTF_8);
+        byte[] associated = ByteBuffer.allocate(HEAD_LENGTH + place.length)
+                .put(object, 0, HEAD_LENGTH)
+                .put(place)
+                .array();
+        ByteBuffer nonce = ByteBuffer.allocate(12);
+        for (int number = 0; number <= plain.length / SEGMENT_LENGTH; number++) {
+            int plainAt = number * SEGMENT_LENGTH;
+            int objectAt = HEAD_LENGTH + plainAt + number * TAG_LENGTH;
+            int length = Math.min(SEGMENT_LENGTH, plain.length - plainAt);
+            cipher.init(
+                    mode,
+                    secret,
+                    new GCMParameterSpec(8 * TAG_LENGTH, nonce.putInt(8, number).array()));
+            cipher.updateAAD(associated);
+            if (mode == Cipher.ENCRYPT_MODE) {
+                cipher.doFinal(plain, plainAt, length, object, objectAt);
+            } else {
+                cipher.doFinal(object, objectAt, length + TAG_LENGTH, plain, plainAt);
+            }
+        }
+    }
+}

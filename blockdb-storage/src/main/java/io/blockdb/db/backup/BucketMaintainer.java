@@ -1,0 +1,228 @@
+package io.blockdb.db.backup;
+
+import static io.blockdb.db.backup.BucketFormat.LENGTH_MAX;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.bucket.Bucket;
+import io.blockdb.db.backup.BucketFormat.Point;
+import io.blockdb.db.copies.BackupHost;
+import io.blockdb.db.copies.BucketMaintenance;
+import io.blockdb.db.copies.BucketPolicy;
+import io.blockdb.db.format.MemberList;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides which work on a continuous backup is due, and hands it to the class that does it. */
+public final class BucketMaintainer extends BucketMaintenance {
+    private static final Logger LOG = LoggerFactory.getLogger(BucketMaintainer.class);
+
+    /** A server keeps one time stamp an hour, so it is enough to look for new files this often. */
+    private static final Duration FILES_PAUSE = Duration.ofMinutes(1);
+
+    /** A test that fails may leave an object behind. */
+    private static final Duration TEST_PAUSE = Duration.ofHours(1);
+
+    private final BucketObjects objects;
+    private final BucketWriter writer;
+    private final BackupHost host;
+    private final PackStore packs;
+    private final PackWriter packer;
+    private final BucketEraser eraser;
+    private final BucketCleaner cleaner;
+    private final BucketScrubber scrubber;
+    private final BucketStamps stamps;
+    private final LockWatch watch;
+    private final LockRenewer locks;
+    private final InstantSource clock;
+    private final Countdown filesPause;
+    private final Countdown testPause;
+    private final Countdown membersPause;
+
+    private volatile @Nullable String unfit;
+    private volatile @Nullable String missingRight;
+    private volatile @Nullable String olderMember;
+
+    /** The list of members that the bucket is known to have; null if that must be read. */
+    private volatile @Nullable String members;
+
+    private boolean valuesReplaced;
+    private boolean stampsDue;
+
+    public BucketMaintainer(
+            BucketObjects objects, SourceLedgers ledgers, BucketWriter writer, BucketPolicy policy, BackupHost host) {
+        this.objects = objects;
+        this.writer = writer;
+        this.host = host;
+        this.packs = new PackStore(objects, ledgers, writer, policy);
+        this.packer = new PackWriter(objects, ledgers, packs, policy);
+        this.eraser = new BucketEraser(objects, writer, packs, policy.clock());
+        this.cleaner = new BucketCleaner(objects, packs, policy);
+        this.scrubber = new BucketScrubber(objects, writer, packs, policy.clock());
+        this.stamps = new BucketStamps(objects, writer, policy);
+        this.watch = new LockWatch(objects, packs, stamps, policy);
+        this.locks = new LockRenewer(objects, writer, packs, stamps, policy, watch);
+        this.clock = policy.clock();
+        this.filesPause = new Countdown(policy.clock());
+        this.testPause = new Countdown(policy.clock());
+        this.membersPause = new Countdown(policy.clock());
+    }
+
+    @Override
+    public boolean erase(boolean hurry) throws IOException {
+        return writer.newest() != null && writer.erasuresLeft() > 0 && eraser.eraseSome(hurry);
+    }
+
+    @Override
+    public boolean renewLocks() throws IOException {
+        Point newest = writer.newest();
+        return newest != null && locks.renewSome(newest);
+    }
+
+    @Override
+    public boolean pack(Bucket dataDirectory) throws IOException {
+        Point newest = writer.newest();
+        if (newest == null) {
+            return false;
+        }
+        testBucket();
+        if (membersPause.hasEnded()) {
+            olderMember = newest.version() == BucketFormat.PACKED ? null : host.packsBlocked();
+            membersPause.start(FILES_PAUSE);
+        }
+        if (scrubber.beginRound()) {
+            stamps.forget();
+            members = null;
+            new BucketMark(objects).repair();
+            valuesReplaced = true;
+            stampsDue = true;
+        }
+        if (filesPause.hasEnded()) {
+            filesPause.start(FILES_PAUSE);
+            copyFiles(dataDirectory);
+        }
+        packs.catalog(); // Lists again after a failure, which may show damage.
+        if (damage() != null) {
+            return olderMember == null && repair(newest);
+        }
+        if (valuesReplaced && unfit == null) {
+            valuesReplaced = cleaner.deleteValues();
+            return true;
+        }
+        if (packsBlocked() != null) {
+            return scrubber.readSome(newest);
+        }
+        valuesReplaced = true;
+        if (packer.mergeIfDue() || packer.packIfDue(newest)) {
+            return true;
+        }
+        valuesReplaced = false;
+        writer.allowShortLocks();
+        if (stampsDue) {
+            stampsDue = stamps.bundle(dataDirectory);
+            return true;
+        }
+        return scrubber.readSome(newest) || cleaner.deleteUnlocked();
+    }
+
+    private void testBucket() throws IOException {
+        if (testPause.hasEnded()) {
+            unfit = selfTest(BucketObjects.VALUES);
+            missingRight = unfit == null && selfTest(PackRange.PACKS) == null && selfTest(BucketObjects.STEPS) == null
+                    ? null
+                    : "packs need s3:PutObject and s3:DeleteObjectVersion for all of " + objects.url();
+            testPause.start(missingRight == null ? Duration.ofDays(1) : TEST_PAUSE);
+        }
+    }
+
+    private @Nullable String selfTest(String prefix) throws IOException {
+        try {
+            return objects.bucket().selfTest(prefix);
+        } catch (Bucket.RefusedException refused) {
+            if (!refused.isDenied()) {
+                throw refused;
+            }
+            return refused.getMessage();
+        }
+    }
+
+    private boolean repair(Point newest) throws IOException {
+        String reason = damage();
+        BucketWriter.StepDamage steps = writer.damage();
+        valuesReplaced = true;
+        if (steps != null && newest.steps() < steps.steps()) {
+            writer.preparePack();
+        } else if (steps == null || packs.damage() != null) {
+            packer.repair(newest);
+        } else if (packs.catalog().end() < steps.steps()) {
+            packer.pack(newest);
+        } else if (!cleaner.deleteValues()) {
+            writer.repaired(steps);
+        }
+        if (damage() == null) {
+            LOG.warn("the continuous backup was repaired from the ledger: {}", reason);
+        }
+        return true;
+    }
+
+    @Override
+    public void copyFiles(Bucket dataDirectory) throws IOException {
+        byte[] file = dataDirectory.get(MemberList.FILE_NAME, LENGTH_MAX);
+        String own = file == null ? "" : new String(file, UTF_8);
+        if (!own.equals(members)) {
+            BucketNote.read(objects, BucketNote.MEMBERS).update(objects, own);
+            members = own;
+        }
+        stamps.copy(dataDirectory);
+    }
+
+    @Override
+    public @Nullable String damage() {
+        BucketWriter.StepDamage steps = writer.damage();
+        return steps != null ? steps.reason() : packs.damage();
+    }
+
+    @Override
+    public @Nullable Instant lockedUntil() {
+        Map.Entry<String, Instant> first = watch.earliest();
+        return first == null ? null : first.getValue();
+    }
+
+    @Override
+    public @Nullable String unlocked() {
+        Map.Entry<String, Instant> first = watch.earliest();
+        return first == null || first.getValue().isAfter(clock.instant())
+                ? null
+                : objects.url() + "/" + first.getKey() + " can be deleted: "
+                        + (first.getValue().equals(Instant.EPOCH)
+                                ? "the bucket states no lock"
+                                : "its lock has ended at " + first.getValue())
+                        + ". Allow s3:PutObjectRetention and s3:GetObjectRetention, and check the clock";
+    }
+
+    @Override
+    public @Nullable String archived() {
+        return writer.erasuresLeft() == 0 ? null : eraser.archived();
+    }
+
+    @Override
+    public @Nullable String unfit() {
+        return unfit;
+    }
+
+    @Override
+    public @Nullable String packsBlocked() {
+        String right = missingRight;
+        return right != null ? right : olderMember;
+    }
+
+    @Override
+    public @Nullable String unsigned() {
+        return writer.unsigned();
+    }
+}

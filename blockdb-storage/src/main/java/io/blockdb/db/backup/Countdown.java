@@ -1,0 +1,35 @@
+package io.blockdb.db.backup;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+
+/**
+ * A period of time on a clock. It also ends if the clock is set back to before its start.
+ *
+ * <p>Threading: any thread.
+ */
+final class Countdown {
+    private final InstantSource clock;
+    private Instant start = Instant.EPOCH;
+    private Instant end = Instant.EPOCH;
+
+    /** Creates one that has ended. */
+    Countdown(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    synchronized void start(Duration time) {
+        start = clock.instant();
+        end = start.plus(time);
+    }
+
+    synchronized void end() {
+        end = start;
+    }
+
+    synchronized boolean hasEnded() {
+        Instant now = clock.instant();
+        return !now.isBefore(end) || now.isBefore(start);
+    }
+}

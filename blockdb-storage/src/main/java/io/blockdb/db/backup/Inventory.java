@@ -1,0 +1,82 @@
+package io.blockdb.db.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists the files of a backup that no block vouches for, so that their loss or damage shows. Its text has a name and a
+ * number on each line.
+ *
+ * @param items for a time stamp its checksum, for a bundle the number of its stamps, and for the list of members 0
+ */
+record Inventory(SortedMap<String, Long> items) {
+    static final String ANCHORS = "anchors/";
+
+    static Inventory parse(String text) {
+        SortedMap<String, Long> items = new TreeMap<>();
+        text.lines()
+                .filter(line -> line.matches("[a-z][0-9a-z/]* [0-9]{1,10}"))
+                .forEach(line -> items.put(line.split(" ", -1)[0], Long.valueOf(line.split(" ", -1)[1])));
+        return new Inventory(items);
+    }
+
+    String text() {
+        return items.entrySet().stream()
+                .map(item -> item.getKey() + " " + item.getValue() + "\n")
+                .collect(Collectors.joining());
+    }
+
+    boolean has(String name) {
+        return items.containsKey(name);
+    }
+
+    Set<String> below(String prefix) {
+        return items.subMap(prefix, prefix + Character.MAX_VALUE).keySet();
+    }
+
+    /** How many stamps it stands for. */
+    long stamps() {
+        return items.entrySet().stream()
+                .mapToLong(item -> item.getKey().startsWith(ANCHORS) ? 1 : item.getValue())
+                .sum();
+    }
+
+    static long checksum(byte[] stamp) {
+        return Integer.toUnsignedLong(BucketFormat.crc(stamp, stamp.length));
+    }
+
+    /** Whether a stamp has its checksum. An older release has listed none, so only the form of its stamps can be checked. */
+    boolean accepts(String name, byte[] stamp) {
+        Long listed = items.get(name);
+        return listed == null ? isWellFormed(name, stamp) : listed == checksum(stamp);
+    }
+
+    /** As {@link #accepts}. A stamp that is not listed is also compared with that of the database, if there is one. */
+    boolean accepts(String name, byte[] stamp, byte @Nullable [] own) {
+        return has(name) || own == null
+                ? accepts(name, stamp)
+                : Arrays.equals(own, stamp) || (accepts(name, stamp) && !accepts(name, own));
+    }
+
+    /** Whether a stamp ends with a checkpoint of the ledger and the size in its name. */
+    static boolean isWellFormed(String name, byte[] stamp) {
+        String text = new String(stamp, UTF_8);
+        try {
+            Checkpoint stamped =
+                    Checkpoint.parse(text.substring(text.indexOf("\n\n") + 1).stripLeading());
+            return name.equals(String.format(
+                    Locale.ROOT, "%s%s/stamps/%016d", ANCHORS, stamped.origin().ledgerId(), stamped.treeSize()));
+        } catch (MalformedException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,296 @@
+package io.blockdb.db.erasure;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Erasure;
+import io.blockdb.db.ErasureCopies;
+import io.blockdb.db.HistoryPage;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.Revision;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.KnownBackups;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.LastBlockCache;
+import io.blockdb.db.rules.ErasureProtection;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.ReadView;
+import io.blockdb.io.FileSystem;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a caller can do about erasures: check one before it is ordered, list them, and find and delete other copies of
+ * erased values.
+ *
+ * <p>Threading: any thread.
+ */
+public final class ErasureOperations {
+    /** Quarantined files that contain bytes of a segment. */
+    private static final Pattern SEGMENT_BYTES = Pattern.compile(".*[0-9]{10}\\.seg.*");
+
+    /** Files that an interrupted repair left beside a segment. */
+    private static final Pattern LEFT_OVER = Pattern.compile("[0-9]{10}\\.seg\\..+");
+
+    /** The tables of the Redis protocol, where a change of the expiry writes the value again. */
+    private static final Pattern WITH_COPIES = Pattern.compile("redis(-[0-9]{1,2})?");
+
+    /** An erasure names its key and its reason. So many always fit into one batch. */
+    private static final int AT_ONCE = 40;
+
+    private static final int PAGE_REVISIONS = 1_000;
+    private static final int PAGE_BYTES = 1 << 20;
+
+    private final LedgerState state;
+    private final DataDirectory directory;
+    private final FileSystem fileSystem;
+    private final LastBlockCache lastBlock;
+
+    public ErasureOperations(LedgerState state, DataDirectory directory, FileSystem fileSystem) {
+        this.state = state;
+        this.directory = directory;
+        this.fileSystem = fileSystem;
+        this.lastBlock = new LastBlockCache(state.ledger());
+    }
+
+    /**
+     * Refuses an erasure unless the entry belongs to the given key. Naming the entry twice, by sequence and by key,
+     * guards against typing errors.
+     */
+    private void check(TableName table, byte[] key, long sequence) throws IOException {
+        if (table.isSystem()) {
+            throw refuse(
+                    "table '" + table + "' is BlockDB's own; its values are erased when they are replaced or revoked");
+        }
+        long entries = state.published().entries();
+        if (sequence < 0 || sequence >= entries) {
+            throw refuse("there is no entry with sequence " + sequence + ": the newest has " + (entries - 1));
+        }
+        EntryLeaf leaf = leaf(lastBlock.of(sequence), sequence);
+        if (!leaf.table().equals(table)) {
+            throw refuse("the entry with sequence " + sequence + " belongs to table '" + leaf.table()
+                    + "', not to table '" + table + "'; nothing was erased");
+        }
+        if (!Arrays.equals(leaf.key(), key)) {
+            throw refuse("the entry with sequence " + sequence + " belongs to another key of table '" + table
+                    + "'; nothing was erased");
+        }
+    }
+
+    /** Records the erasure of some entries as one batch. */
+    public interface Recorder {
+        Commit erase(List<Long> sequences) throws IOException;
+    }
+
+    /** As {@code BlockDb.erase}. */
+    public Commit erase(Supplier<ReadView> views, TableName table, byte[] key, long sequence, Recorder recorder)
+            throws IOException {
+        check(table, key, sequence);
+        byte[] value = copiedValue(views.get(), table, key, sequence);
+        Copies copies = () -> value == null ? List.of() : copies(views.get(), table, key, sequence, value);
+        requireUnprotected(views.get(), table, key, sequence, copies.left());
+        // The copies go first, so a repetition after a crash still knows the value. Others may be written meanwhile.
+        eraseAll(copies, recorder);
+        Commit erasure = recorder.erase(List.of(sequence));
+        eraseAll(copies, recorder);
+        return erasure;
+    }
+
+    /** A value and its copies take several batches. So the youngest is checked first, and a refusal erases none. */
+    private void requireUnprotected(ReadView view, TableName table, byte[] key, long sequence, List<Long> copies)
+            throws IOException {
+        if (copies.isEmpty()) {
+            return;
+        }
+        long youngest = Math.max(sequence, Collections.max(copies));
+        String obstacle = RetentionReader.protection(view, table)
+                .blockingReason(key, lastBlock.of(youngest).header().timestamp(), view.timeMicros());
+        if (obstacle != null) {
+            throw ErasureProtection.refusal(0, youngest, obstacle);
+        }
+    }
+
+    private interface Copies {
+        List<Long> left() throws IOException;
+    }
+
+    private void eraseAll(Copies copies, Recorder recorder) throws IOException {
+        for (List<Long> left = copies.left(); !left.isEmpty(); left = copies.left()) {
+            List<Commit> erasures = new ArrayList<>();
+            for (int from = 0; from < left.size(); from += AT_ONCE) {
+                erasures.add(recorder.erase(left.subList(from, Math.min(left.size(), from + AT_ONCE))));
+            }
+            for (Commit erasure : erasures) {
+                await(erasure);
+            }
+        }
+    }
+
+    /** As {@code BlockDb.awaitErased}. */
+    public void await(Commit erasure) throws IOException {
+        for (int i = 0; i < erasure.entries(); i++) {
+            state.index().erasures().await(erasure.sequence() + i);
+        }
+    }
+
+    /** The value of an entry if it can be erased and other entries may be copies of it; otherwise null. */
+    private byte @Nullable [] copiedValue(ReadView view, TableName table, byte[] key, long sequence)
+            throws IOException {
+        List<Revision> first = WITH_COPIES.matcher(table.toString()).matches()
+                        && leaf(lastBlock.of(sequence), sequence).saltLength() > 0
+                ? view.history(table, key, sequence, 1, 0).revisions()
+                : List.of();
+        return first.isEmpty() ? null : first.get(0).value();
+    }
+
+    /**
+     * The copies of a value that can still be erased. A revision is a copy of the one before it if both have the same
+     * value, and one of them expires.
+     */
+    private List<Long> copies(ReadView view, TableName table, byte[] key, long sequence, byte[] value)
+            throws IOException {
+        List<Long> run = new ArrayList<>();
+        boolean expiring = false;
+        for (long from = 0; from >= 0; ) {
+            HistoryPage page = view.history(table, key, from, PAGE_REVISIONS, PAGE_BYTES);
+            for (Revision revision : page.revisions()) {
+                long each = revision.sequence();
+                boolean present = Arrays.equals(revision.value(), value);
+                boolean same = present || revision.state() == Revision.State.ERASED;
+                if (!same || !(expiring || revision.expiresAt() != 0)) {
+                    if (each > sequence) {
+                        return run;
+                    }
+                    run.clear();
+                }
+                if (present
+                        && each != sequence
+                        && leaf(lastBlock.of(each), each).saltLength() > 0) {
+                    run.add(each);
+                }
+                expiring = same && revision.expiresAt() != 0;
+            }
+            from = page.next();
+        }
+        return run;
+    }
+
+    private static RefusedException refuse(String message) {
+        return new RefusedException(Reason.NOT_ERASABLE, List.of(0), message);
+    }
+
+    private static EntryLeaf leaf(LedgerBlock block, long sequence) throws CorruptionException {
+        return block.leaf((int) (sequence - block.header().firstSequence()));
+    }
+
+    /** Passes every erasure that a view sees to a visitor, ordered by the sequence of the erased entry. */
+    public void list(ReadView view, boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
+        try (KeyCursor cursor = view.cursor(SystemTables.ERASURES, KeyRange.all())) {
+            while (cursor.next()) {
+                boolean pending = state.index().erasures().isPending(cursor.sequence());
+                if (pending || !pendingOnly) {
+                    visitor.erasure(read(cursor.sequence(), cursor.key(), cursor.value(), pending));
+                }
+            }
+        }
+    }
+
+    private Erasure read(long sequence, byte[] key, byte[] value, boolean pending) throws IOException {
+        Map<String, String> fields = SystemTables.parse(value);
+        LedgerBlock block = lastBlock.of(sequence);
+        try {
+            return new Erasure(
+                    sequence,
+                    SystemTables.erasedSequence(key, 0, key.length),
+                    TableName.of(fields.getOrDefault("table", "")),
+                    Base64.getDecoder().decode(fields.getOrDefault("key", "")),
+                    fields.getOrDefault("reason", ""),
+                    leaf(block, sequence).author(),
+                    block.header().timestamp(),
+                    pending);
+        } catch (IllegalArgumentException e) {
+            throw new CorruptionException("_erasures", 0, 0, "entry " + sequence + " does not parse", e);
+        }
+    }
+
+    /** Where copies of a value may remain outside the ledger. The entry must exist. */
+    public ErasureCopies copiesOf(long sequence) throws IOException {
+        long height = lastBlock.of(sequence).header().height();
+        List<Path> backups = new ArrayList<>();
+        for (KnownBackups.KnownBackup backup : KnownBackups.read(fileSystem, directory.root())) {
+            if (backup.height() >= height) {
+                backups.add(backup.directory());
+            }
+        }
+        return new ErasureCopies(quarantined(), List.copyOf(backups));
+    }
+
+    private List<Path> quarantined() throws IOException {
+        List<Path> found = new ArrayList<>();
+        if (fileSystem.exists(directory.quarantine())) {
+            find(directory.quarantine(), found);
+        }
+        findInAbandonedHistories(found);
+        for (String name : fileSystem.list(directory.ledger())) {
+            if (LEFT_OVER.matcher(name).matches()) {
+                found.add(directory.ledger().resolve(name));
+            }
+        }
+        return List.copyOf(found);
+    }
+
+    /** A member that gives up its history moves all shards into the quarantine of shard 0. */
+    private void findInAbandonedHistories(List<Path> found) throws IOException {
+        Path own = directory.root().toAbsolutePath().normalize();
+        Path shards = own.getParent();
+        if (shards == null || !shards.endsWith("shards")) {
+            return;
+        }
+        Path quarantine = shards.resolveSibling("quarantine");
+        for (String history : fileSystem.exists(quarantine) ? fileSystem.list(quarantine) : List.<String>of()) {
+            Path copy = quarantine.resolve(history).resolve("shards").resolve(own.getFileName());
+            if (history.startsWith("history-") && fileSystem.exists(copy)) {
+                find(copy, found);
+            }
+        }
+    }
+
+    private void find(Path parent, List<Path> found) throws IOException {
+        for (String name : fileSystem.list(parent)) {
+            Path path = parent.resolve(name);
+            if (fileSystem.isDirectory(path)) {
+                find(path, found);
+            } else if (SEGMENT_BYTES.matcher(name).matches()) {
+                found.add(path);
+            }
+        }
+    }
+
+    /** Deletes all quarantined ledger data and returns the deleted files. */
+    public List<Path> purgeQuarantine() throws IOException {
+        state.checkWritable();
+        List<Path> found = quarantined();
+        for (Path file : found) {
+            fileSystem.delete(file);
+            Path parent = file.getParent();
+            if (parent != null) {
+                fileSystem.syncDirectory(parent);
+            }
+        }
+        return found;
+    }
+}

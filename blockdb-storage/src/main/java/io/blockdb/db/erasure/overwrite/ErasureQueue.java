@@ -1,0 +1,295 @@
+package io.blockdb.db.erasure.overwrite;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.io.SequenceSet;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The erasures that are recorded but not carried out yet: entries of {@code _erasures} whose value is, or may be, still
+ * on the disk. Also tracks values that are missing in blocks from another copy and that no entry erases yet.
+ *
+ * <p>Every insert into the index adds to it. When the database is opened, the erasures in the SSTables are added. Until
+ * that is done, no further erasure counts as carried out.
+ *
+ * <p>Threading: any thread.
+ */
+public final class ErasureQueue {
+    /** Marks a missing value that no entry erases yet. */
+    private static final long NOT_YET = Long.MAX_VALUE;
+
+    /** Sequences of entries in {@code _erasures}. While the index is rebuilt, these are all that the ledger has. */
+    @GuardedBy("this")
+    private final SequenceSet pending = new SequenceSet();
+
+    /** Pending erasures whose value cannot be found, because the ledger is damaged there. */
+    @GuardedBy("this")
+    private final Map<Long, IOException> stuck = new HashMap<>();
+
+    /**
+     * Maps the sequence of an entry without its value to the sequence of the entry in {@code _erasures}, or to {@link
+     * #NOT_YET}.
+     */
+    @GuardedBy("this")
+    private final Map<Long, Long> lacking = new HashMap<>();
+
+    @GuardedBy("this")
+    private LongSupplier published = () -> 0;
+
+    @GuardedBy("this")
+    private DerivedDataEraser derived = sequences -> {};
+
+    /** Every entry of {@code _erasures} with a lower sequence was carried out. */
+    @GuardedBy("this")
+    private long doneThrough;
+
+    @GuardedBy("this")
+    private boolean loaded;
+
+    @GuardedBy("this")
+    private @Nullable Throwable over;
+
+    /**
+     * Number of repeated failures to overwrite values. A single failure that is followed by a success does not count.
+     */
+    @GuardedBy("this")
+    private long failures;
+
+    @GuardedBy("this")
+    private @Nullable Throwable failure;
+
+    private volatile boolean any;
+
+    /** The newest entry of {@code _erasures} that was added. */
+    private volatile long newest = -1;
+
+    private volatile boolean hasLacking;
+
+    private final Lock overwriteLock = new ReentrantLock();
+    private volatile Runnable onOverwrite = () -> {};
+
+    /** Whoever holds it keeps values from being overwritten, and wakes the maintenance afterwards. */
+    public Lock overwriteLock() {
+        return overwriteLock;
+    }
+
+    /** Sets the listener that is called after values were overwritten. */
+    public void onOverwrite(Runnable listener) {
+        onOverwrite = listener;
+    }
+
+    /** Adds an entry of {@code _erasures}. */
+    public synchronized void applied(long sequence, long erasedSequence) {
+        any = true;
+        newest = Math.max(newest, sequence);
+        if (sequence >= doneThrough) {
+            pending.add(sequence);
+        }
+        lacking.replace(erasedSequence, NOT_YET, sequence);
+    }
+
+    /** Called if the database contains erasures that were carried out before it was opened. */
+    public void known() {
+        any = true;
+    }
+
+    /** Records that an entry of a received block has no value. */
+    public synchronized void lacks(long sequence) {
+        lacking.put(sequence, NOT_YET);
+        hasLacking = true;
+    }
+
+    /**
+     * Whether entries below {@code entries} must stay invisible because one of them has no value and none of them
+     * erases it.
+     */
+    public boolean holdsBack(long entries) {
+        if (!hasLacking) {
+            return false;
+        }
+        synchronized (this) {
+            for (Map.Entry<Long, Long> value : lacking.entrySet()) {
+                if (value.getKey() < entries && value.getValue() >= entries) {
+                    return true;
+                }
+            }
+            lacking.values().removeIf(erasure -> erasure < entries);
+            hasLacking = !lacking.isEmpty();
+            return false;
+        }
+    }
+
+    /**
+     * Sets the sequence before which all erasures were carried out, according to the manifest. The erasures in the
+     * SSTables are added next.
+     */
+    public synchronized void begin(long carriedOutBefore) {
+        doneThrough = carriedOutBefore;
+        pending.removeBelow(carriedOutBefore);
+    }
+
+    /** Removes what was derived from values, before the ledger forgets them. */
+    @FunctionalInterface
+    public interface DerivedDataEraser {
+        /** @param sequences of the entries whose values are erased */
+        void erase(Collection<Long> sequences) throws IOException;
+    }
+
+    /**
+     * Called when all erasures that existed at opening were added. From now on they are carried out.
+     *
+     * @param visible returns the number of entries that readers see
+     * @param others what else has parts of the values
+     */
+    public synchronized void begins(LongSupplier visible, DerivedDataEraser others) {
+        loaded = true;
+        published = visible;
+        derived = others;
+    }
+
+    /** Removes what was derived from values. */
+    void eraseDerived(Collection<Long> sequences) throws IOException {
+        DerivedDataEraser others;
+        synchronized (this) {
+            others = derived;
+        }
+        others.erase(sequences);
+    }
+
+    /** Sequence of the newest entry of {@code _erasures} since the database was opened; -1 if there is none. */
+    public long newest() {
+        return newest;
+    }
+
+    /** Whether any erasure was ever applied. */
+    public boolean any() {
+        return any;
+    }
+
+    /** Erasures that readers see and that can be carried out, oldest first. */
+    public synchronized List<Long> due(int countMax) {
+        if (!loaded || pending.isEmpty()) {
+            return List.of();
+        }
+        long visible = published.getAsLong();
+        List<Long> due = new ArrayList<>();
+        for (long next = pending.next(0); next < visible && due.size() < countMax; next = pending.next(next + 1)) {
+            if (!stuck.containsKey(next)) {
+                due.add(next);
+            }
+        }
+        return due;
+    }
+
+    /** These erasures were carried out and synced. The manifest records that next. */
+    void markCompleted(Collection<Long> erasures) {
+        onOverwrite.run();
+        synchronized (this) {
+            erasures.forEach(pending::remove);
+            notifyAll();
+        }
+    }
+
+    /** The value of an erasure cannot be found. The erasure stays pending until the database is opened again. */
+    synchronized void markUnresolvable(long erasure, IOException reason) {
+        stuck.put(erasure, reason);
+        notifyAll();
+    }
+
+    /** Why some erasure stays pending until the database is opened again, or null. */
+    public synchronized @Nullable String unresolvable() {
+        return stuck.entrySet().stream()
+                .map(each -> "the value that sequence " + each.getKey() + " erases cannot be found: "
+                        + each.getValue().getMessage())
+                .findAny()
+                .orElse(null);
+    }
+
+    /** Overwriting values keeps failing. Notifies those who wait; the work is retried. */
+    public synchronized void failed(Throwable cause) {
+        failures++;
+        failure = cause;
+        notifyAll();
+    }
+
+    /** The sequence before which all erasures are carried out, if every entry below {@code entries} is synced. */
+    public synchronized long doneThrough(long entries) {
+        if (!loaded) {
+            return doneThrough;
+        }
+        return Math.max(doneThrough, Math.min(entries, pending.next(0)));
+    }
+
+    /** The manifest now records that the erasures before a sequence were carried out. */
+    public synchronized void recorded(long carriedOutBefore) {
+        doneThrough = Math.max(doneThrough, carriedOutBefore);
+    }
+
+    /** Whether an erasure is, or may be, not carried out yet. */
+    public synchronized boolean isPending(long erasure) {
+        return erasure >= 0 && pending.contains(erasure);
+    }
+
+    /** Number of erasures that are not carried out yet. */
+    public synchronized long pending() {
+        return pending.size();
+    }
+
+    /** Erasures are no longer carried out. Notifies those who wait, with the reason. */
+    public synchronized void stop(Throwable why) {
+        if (over == null) {
+            over = why;
+        }
+        notifyAll();
+    }
+
+    /**
+     * Waits until an erasure is carried out.
+     *
+     * @throws IOException if that is impossible while the database is open, or has failed repeatedly and is being
+     *     retried
+     */
+    public void await(long erasure) throws IOException {
+        boolean interrupted = false;
+        try {
+            synchronized (this) {
+                long failuresBefore = failures;
+                while (isPending(erasure)) {
+                    if (failures != failuresBefore) {
+                        throw new IOException(
+                                "the erasure is recorded at sequence " + erasure
+                                        + ", but the value could not be overwritten yet; the database keeps trying: "
+                                        + (failure == null ? "" : failure.getMessage()),
+                                failure);
+                    }
+                    IOException reason = stuck.get(erasure);
+                    Throwable why = reason != null ? reason : over;
+                    if (why != null) {
+                        throw new IOException(
+                                "the erasure is recorded at sequence " + erasure
+                                        + ", but the value could not be overwritten yet; opening the database again"
+                                        + " will retry: " + why.getMessage(),
+                                why);
+                    }
+                    try {
+                        wait();
+                    } catch (InterruptedException e) {
+                        interrupted = true;
+                    }
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.blockdb.db.export;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.CannotSignException;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.IndexBehindException;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.OpenLedger;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.ledger.StoredValue;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.ProofExportChecker;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Writes the part of a ledger that a checkpoint covers to a file that can be checked offline. docs/proof-export.md
+ * describes the format; {@link ProofExportChecker} reads it. The file consists of lines of JSON, whose fields have a
+ * fixed order.
+ *
+ * <p>Threading: one thread; others may write meanwhile.
+ */
+public final class ProofExport {
+    private final OpenLedger open;
+    private final OutputStream out;
+    private final CopyProgress progress;
+    private final Base64.Encoder base64 = Base64.getEncoder();
+
+    public ProofExport(OpenLedger open, OutputStream out, CopyProgress progress) {
+        this.open = open;
+        this.out = out;
+        this.progress = progress;
+    }
+
+    /**
+     * Writes everything that the checkpoint covers.
+     *
+     * @return the number of entries written
+     * @throws CannotSignException if a value was erased after the checkpoint was signed
+     * @throws CorruptionException if the ledger is damaged
+     */
+    public long run(Checkpoint checkpoint, List<LedgerKey> keys) throws IOException {
+        LedgerPoint end = open.ledger().pointAt(checkpoint.treeSize());
+        line("{\"format\":\"" + ProofExportChecker.FORMAT + "\",\"version\":" + ProofExportChecker.VERSION
+                + ",\"origin\":\"" + escaped(checkpoint.origin().toString()) + "\",\"blocks\":" + end.blocks()
+                + ",\"entries\":" + end.entries() + "}");
+        Set<Long> erased = erased(end.blocks());
+        try (LedgerCursor cursor = open.blocksFrom(0)) {
+            while (cursor.point().blocks() < end.blocks()) {
+                LedgerBlock block = cursor.next();
+                if (block == null) {
+                    throw new IllegalStateException("the ledger ends before its head");
+                }
+                write(block, erased, end.blocks());
+                progress.done(block.header().height() + 1, end.blocks());
+            }
+        }
+        StringBuilder listed = new StringBuilder();
+        for (LedgerKey key : keys) {
+            if (key.height() < end.blocks()) {
+                listed.append(listed.isEmpty() ? "\"" : ",\"")
+                        .append(escaped(key.key().toString()))
+                        .append('"');
+            }
+        }
+        line("{\"keys\":[" + listed + "]}");
+        line("{\"checkpoint\":\"" + escaped(checkpoint.note()) + "\"}");
+        return end.entries();
+    }
+
+    /**
+     * Sequences whose values are erased by an entry in the first {@code blocks} blocks, even if the values are still on
+     * the disk.
+     */
+    private Set<Long> erased(long blocks) throws IOException {
+        Set<Long> erased = new HashSet<>();
+        if (noneErased()) {
+            return erased;
+        }
+        try (LedgerCursor cursor = open.blocksFrom(0)) {
+            while (cursor.point().blocks() < blocks) {
+                LedgerBlock block = cursor.next();
+                for (int i = 0; block != null && i < block.entryCount(); i++) {
+                    EntryLeaf leaf = block.leaf(i);
+                    if (leaf.table().equals(SystemTables.ERASURES) && leaf.key().length == Long.BYTES) {
+                        erased.add(ByteBuffer.wrap(leaf.key()).getLong());
+                    }
+                }
+            }
+        }
+        return erased;
+    }
+
+    private boolean noneErased() throws IOException {
+        try {
+            open.index().checkReadable();
+            return !open.index().hasEntries(SystemTables.ERASURES);
+        } catch (IndexBehindException e) {
+            return false;
+        }
+    }
+
+    private void write(LedgerBlock block, Set<Long> erased, long checkpointSize) throws IOException {
+        line("{\"header\":\"" + base64.encodeToString(block.headerBytes()) + "\"}");
+        for (int i = 0; i < block.entryCount(); i++) {
+            long sequence = block.header().firstSequence() + i;
+            String value = "null";
+            String salt = "null";
+            EntryLeaf leaf = block.leaf(i);
+            boolean withheld = leaf.isOf(SystemTables.CREDENTIALS) || leaf.isOf(SystemTables.PARTS);
+            if (leaf.kind() == EntryLeaf.KIND_PUT && !withheld && !erased.contains(sequence)) {
+                StoredValue stored = block.value(i);
+                if (stored.isErased()) {
+                    throw new CannotSignException(
+                            "the value of sequence " + sequence + " was erased by an entry that the"
+                                    + " checkpoint of " + checkpointSize
+                                    + " blocks does not cover, so the export would not be valid;"
+                                    + " sign a newer checkpoint and export again");
+                }
+                value = "\"" + base64.encodeToString(stored.value()) + "\"";
+                salt = "\"" + base64.encodeToString(stored.salt()) + "\"";
+            }
+            line("{\"entry\":\"" + base64.encodeToString(block.leafBytes(i)) + "\",\"value\":" + value + ",\"salt\":"
+                    + salt + "}");
+        }
+    }
+
+    private void line(String text) throws IOException {
+        out.write(text.getBytes(StandardCharsets.UTF_8));
+        out.write('\n');
+    }
+
+    /** Escapes a text of printable characters and line feeds for JSON. */
+    private static String escaped(String text) {
+        return text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
+    }
+}

@@ -1,0 +1,548 @@
+package io.blockdb.db.find.execution;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.IndexInfo;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Options;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
+import io.blockdb.db.find.IndexKeys;
+import io.blockdb.db.find.IndexRange;
+import io.blockdb.db.find.ParsedQuery;
+import io.blockdb.db.find.SortField;
+import io.blockdb.db.find.UniqueClaims;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.FieldIndex;
+import io.blockdb.db.index.FieldIndexMemory;
+import io.blockdb.db.index.FieldIndexUpdate;
+import io.blockdb.db.rules.IndexesTable;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.ReadView;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The declared indexes of an open database. They follow the ledger: a background thread reads what was written and adds
+ * it, and a search first adds what it lacks. So writes do nothing for them, and a new index is built in the same way as
+ * an old one is kept up to date. Only a write to a table with a unique index waits for that index ({@link
+ * UniqueLookup}).
+ *
+ * <p>Threading: any thread. Locks are taken in this order: the commit lock, this object, {@link DeclaredIndex#adding}.
+ */
+public final class FieldIndexes implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(FieldIndexes.class);
+
+    /** For those who add entries, however long it takes. */
+    static final IntConsumer PATIENT = done -> {};
+
+    /** The background thread starts when an index lacks more entries than this. */
+    private static final long BEHIND_MAX = 1000;
+
+    /** The most entries that a search adds to an index. If the index lacks more, the search reads the table instead. */
+    private static final long ADDED_BY_SEARCH_MAX = 200_000;
+
+    /** If a reader lacks more entries, it first looks for newer files of the writer. */
+    private static final long MANY_MIN = 50_000;
+
+    /** Indexes that lack no more bytes of the ledger than this share the reading. */
+    private static final long SHARED_BYTES_MAX = 512 << 10;
+
+    /** With fewer entries and bytes in memory, a close flushes nothing, and the next open reads them again. */
+    private static final long FLUSHED_AT_CLOSE_MIN = 10_000;
+
+    private static final long FLUSHED_AT_CLOSE_BYTES_MIN = 1 << 20;
+
+    private final LedgerState state;
+    private final DataDirectory data;
+    private final Options options;
+    private final Path directory;
+
+    /** By the sequence of their declaration. Replaced as a whole. */
+    private volatile Map<Long, DeclaredIndex> declared = Map.of();
+
+    /** All entries of {@code _indexes} with a lower sequence are considered in {@link #declared}. */
+    private volatile long known;
+
+    /** Whether {@link #declared} must be read again although no declaration has changed. */
+    private volatile boolean stale = true;
+
+    /** Fair, so that a search gets its turn while another index is built. */
+    private final Lock adding = new ReentrantLock(true);
+
+    /** It ends after the writes, which may wait for it. One compaction of a large index is a long step. */
+    private final Duty duty = new Duty("field_indexes", "updating the indexes of fields", this::advance)
+            .retryAfter(Duration.ofSeconds(1), Duration.ofSeconds(1))
+            .stuckAfter(Duration.ofHours(1))
+            .behind("entries", this::entriesBehind)
+            .stoppedByOwner();
+
+    /** The indexes whose files could not be deleted. They may have parts of values. */
+    private final Set<Long> undeleted = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean closed;
+
+    public FieldIndexes(DataDirectory directory, Options options, LedgerState state) {
+        this.state = state;
+        this.data = directory;
+        this.options = options;
+        this.directory = directory.index();
+    }
+
+    /** Begins the background work that needs the whole database: these indexes, and erasing. */
+    public void begin() {
+        state.duties().add(duty);
+        if (!options.readOnly()) {
+            duty.start();
+            state.publication().addListener(this::published);
+        }
+        state.index().erasures().begins(state::entries, this::erase);
+        state.index().wake();
+        published();
+    }
+
+    private static boolean isIndex(String fileName) {
+        return fileName.chars().allMatch(c -> c >= '0' && c <= '9');
+    }
+
+    /** Called after every publication, and when the database is open. */
+    private void published() {
+        if (state.level() < IndexesTable.LEVEL || options.readOnly()) {
+            return;
+        }
+        long entries = state.published().entries();
+        boolean behind = isOutdated(entries);
+        for (DeclaredIndex each : declared.values()) {
+            behind |= entries - each.index().reached().entries() > BEHIND_MAX
+                    || each.index().fullMemtables() > 0;
+        }
+        if (behind) {
+            wake();
+        }
+    }
+
+    /** Lets the background thread add what the indexes lack. */
+    void wake() {
+        duty.wake();
+    }
+
+    private StepResult advance() throws IOException {
+        boolean more = false;
+        long entries = state.published().entries();
+        for (DeclaredIndex each : current().values()) {
+            more |= add(each, entries, PATIENT);
+            more |= maintain(each);
+        }
+        return StepResult.moreIf(more);
+    }
+
+    /** What the slowest index lacks. A reader has no duty that opens the indexes. */
+    private long entriesBehind() throws IOException {
+        long entries = state.published().entries();
+        long slowest = entries;
+        for (DeclaredIndex each : (options.readOnly() ? current() : declared).values()) {
+            slowest = Math.min(slowest, each.index().reached().entries());
+        }
+        return entries - slowest;
+    }
+
+    /** Whether a failure says that the files of an index are damaged. */
+    private static boolean isDamage(Exception cause) {
+        return cause instanceof CorruptionException
+                || cause instanceof UnsupportedFormatException
+                || cause instanceof NoSuchFileException;
+    }
+
+    private boolean maintain(DeclaredIndex index) throws IOException {
+        try {
+            return index.index().maintain();
+        } catch (IOException e) {
+            repair(index, e);
+            throw e;
+        }
+    }
+
+    /**
+     * Replaces an index if a failure says that it is damaged, and returns whether it did. A writer builds it again. A
+     * reader opens it again if a writer has changed its files.
+     */
+    boolean repair(DeclaredIndex index, Exception cause) throws IOException {
+        boolean helps = isDamage(cause) && (!options.readOnly() || index.index().isOvertaken());
+        if (helps) {
+            replace(index);
+            published();
+        }
+        return helps;
+    }
+
+    /** Closes an index, so that its next user opens it again. A writer also deletes its files. */
+    synchronized void replace(DeclaredIndex index) {
+        if (!closed && !index.isClosed()) {
+            stale = true;
+            index.close();
+            if (!options.readOnly()) {
+                drop(index.sequence());
+            }
+        }
+    }
+
+    private boolean isOutdated(long entries) {
+        // A reader does not insert every declaration: it finds some in the files of another process.
+        return stale || (entries > known && (options.readOnly() || state.index().newestDeclaration() >= known));
+    }
+
+    /** The declared indexes, as of now. */
+    Map<Long, DeclaredIndex> current() throws IOException {
+        return declared(state.published().entries());
+    }
+
+    /** The indexes after at least this number of entries, by the sequence of their declaration. */
+    Map<Long, DeclaredIndex> declared(long entries) throws IOException {
+        if (state.level() >= IndexesTable.LEVEL && isOutdated(entries)) {
+            refresh(entries);
+        }
+        return declared;
+    }
+
+    /** The active declarations after this number of entries, sorted by their sequence. */
+    static Map<Long, IndexesTable.Entry> declarations(LedgerState state, long entries) throws IOException {
+        Map<Long, IndexesTable.Entry> active = new TreeMap<>();
+        try (KeyCursor cursor =
+                new ReadView(state, entries, 0, state.damage()).cursor(SystemTables.INDEXES, KeyRange.all())) {
+            while (cursor.next()) {
+                IndexesTable.Entry entry = IndexesTable.parse(cursor.key(), cursor.value());
+                if (entry.active()) {
+                    active.put(cursor.sequence(), entry);
+                }
+            }
+        }
+        return active;
+    }
+
+    private synchronized void refresh(long wanted) throws IOException {
+        if (closed || !isOutdated(wanted)) {
+            return;
+        }
+        long entries = Math.max(known, wanted);
+        Map<Long, DeclaredIndex> before = declared;
+        Map<Long, DeclaredIndex> after = new TreeMap<>();
+        for (Map.Entry<Long, IndexesTable.Entry> each :
+                declarations(state, entries).entrySet()) {
+            DeclaredIndex open = before.get(each.getKey());
+            after.put(each.getKey(), open != null && !open.isClosed() ? open : open(each.getValue(), each.getKey()));
+        }
+        declared = after;
+        known = entries;
+        stale = false;
+        for (DeclaredIndex each : before.values()) {
+            if (!after.containsKey(each.sequence())) {
+                each.close();
+            }
+        }
+        if (!options.readOnly()) {
+            dropOthers(after);
+        }
+    }
+
+    private DeclaredIndex open(IndexesTable.Entry entry, long sequence) throws IOException {
+        Ledger ledger = state.ledger();
+        FieldIndex index = FieldIndex.open(
+                directory.resolve(Long.toString(sequence)),
+                options,
+                state.index(),
+                ledger,
+                options.readOnly() && data.writer() != null,
+                IndexKeys.hasTimes(SortField.parse(entry.fields())));
+        if (entry.unique() && index.reached().isGenesis()) {
+            // The table had no entries before the declaration.
+            index.reach(ledger.pointAt(ledger.bodyOfSequence(sequence).header().height()));
+        }
+        return new DeclaredIndex(entry, sequence, index, entry.unique() ? new ReentrantLock(true) : adding);
+    }
+
+    /** Deletes the directories of indexes that are not declared any more. */
+    private void dropOthers(Map<Long, DeclaredIndex> kept) throws IOException {
+        for (String name : options.environment().fileSystem().list(directory)) {
+            if (isIndex(name) && !kept.containsKey(Long.parseLong(name))) {
+                drop(Long.parseLong(name));
+            }
+        }
+    }
+
+    private void drop(long sequence) {
+        try {
+            deleteFiles(sequence);
+        } catch (IOException e) {
+            undeleted.add(sequence);
+            LOG.warn(
+                    "the files of index {} could not be deleted; the next open tries again: {}",
+                    sequence,
+                    e.toString());
+        }
+    }
+
+    private void deleteFiles(long sequence) throws IOException {
+        FieldIndex.delete(options.environment().fileSystem(), directory.resolve(Long.toString(sequence)));
+        undeleted.remove(sequence);
+    }
+
+    /** Throws while files of a dropped index are left. */
+    private synchronized void finishDrops() throws IOException {
+        for (long sequence : undeleted) {
+            if (!declared.containsKey(sequence)) {
+                deleteFiles(sequence);
+            }
+        }
+    }
+
+    /** How many claims in unique indexes some writes have. Stops counting at {@link UniqueClaims#BATCH_MAX}. */
+    public int claims(List<Operation> operations) {
+        if (state.level() < IndexesTable.UNIQUE_LEVEL) {
+            return 0;
+        }
+        int count = 0;
+        try {
+            for (DeclaredIndex each : current().values()) {
+                count += each.isUnique() ? each.claims(operations, UniqueClaims.BATCH_MAX - count) : 0;
+            }
+        } catch (IOException e) {
+            return UniqueClaims.BATCH_MAX; // Only a write that needs the index may fail.
+        }
+        return count;
+    }
+
+    // ---- Following the ledger
+
+    /**
+     * Adds some of what an index lacks of the first entries. Returns false if it lacks nothing, if it is closed, or if a
+     * reader has no more memory.
+     *
+     * @param work as for a {@link FieldIndexUpdate}
+     */
+    public boolean add(DeclaredIndex behind, long entries, IntConsumer work) throws IOException {
+        if (behind.index().reached().entries() >= entries) {
+            return false;
+        }
+        Lock lock = behind.adding();
+        FieldIndexMemory.lock(lock, work);
+        try {
+            LedgerPoint from = behind.index().reached();
+            if (closed || behind.isClosed() || from.entries() >= entries) {
+                return false;
+            }
+            try (LedgerCursor cursor = state.ledger().blocksFrom(from, state.erasedValues())) {
+                List<LedgerBlock> blocks =
+                        read(entries - from.entries() <= BEHIND_MAX ? cursor.fewBlocks() : cursor, entries);
+                boolean all = cursor.point().entries() >= entries;
+                boolean added = step(behind, blocks, cursor, entries, work);
+                for (DeclaredIndex each : declared.values()) {
+                    if (all
+                            && each.sequence() != behind.sequence()
+                            && each.adding().equals(lock)
+                            && !each.isClosed()
+                            && each.index().reached().blocks() == from.blocks()) {
+                        boolean unused = step(each, blocks, cursor, entries, work);
+                    }
+                }
+                return added;
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The next blocks with the first entries, as many as indexes may share. */
+    private static List<LedgerBlock> read(LedgerCursor cursor, long entries) throws IOException {
+        List<LedgerBlock> blocks = new ArrayList<>();
+        for (long bytes = 0; bytes < SHARED_BYTES_MAX && cursor.point().entries() < entries; ) {
+            LedgerBlock block = next(cursor);
+            blocks.add(block);
+            bytes += block.frameLength();
+        }
+        return blocks;
+    }
+
+    private static LedgerBlock next(LedgerCursor cursor) throws IOException {
+        return Objects.requireNonNull(cursor.next(), "the ledger ends before an entry that was applied");
+    }
+
+    /** Adds blocks to an index, and further ones of the cursor until the step is long or has the first entries. */
+    private boolean step(
+            DeclaredIndex index, List<LedgerBlock> blocks, LedgerCursor cursor, long entries, IntConsumer work)
+            throws IOException {
+        try (FieldIndexUpdate step =
+                new FieldIndexUpdate(index.index(), index.table(), index.fields(), index.isUnique(), work)) {
+            for (LedgerBlock block : blocks) {
+                if (!step.add(block)) {
+                    return false;
+                }
+            }
+            while (cursor.point().entries() < entries && !step.isLong()) {
+                if (!step.add(next(cursor))) {
+                    return false;
+                }
+            }
+            step.finish(cursor.point());
+        }
+        if (index.index().reached().entries() >= state.published().entries() - BEHIND_MAX) {
+            index.complete();
+        }
+        return true;
+    }
+
+    /**
+     * Adds what an index lacks of the first entries of the ledger. Returns false if that would take too long for a
+     * search.
+     */
+    boolean reaches(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
+        boolean near = entries - index.index().reached().entries() <= ADDED_BY_SEARCH_MAX;
+        return (near || (index.isComplete() && !options.readOnly())) && addAll(index, entries, work);
+    }
+
+    /** Adds all that an index lacks of the first entries. Returns false if it is closed, or a reader has no more memory. */
+    boolean addAll(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
+        while (add(index, entries, work)) {
+            // Each step adds a part.
+        }
+        return index.index().reached().entries() >= entries;
+    }
+
+    /**
+     * Builds all indexes in the caller's thread, and returns when they have every entry that was written before.
+     *
+     * @param progress receives the number of entries that the slowest index has, and how many there are
+     */
+    public void build(CopyProgress progress) throws IOException {
+        long entries = state.published().entries();
+        for (DeclaredIndex each : current().values()) {
+            while (add(each, entries, PATIENT)) {
+                progress.done(Math.min(entries, each.index().reached().entries()), entries);
+            }
+            each.flush();
+        }
+    }
+
+    /** Removes what the indexes have of values that are being erased. */
+    private void erase(Collection<Long> sequences) throws IOException {
+        Map<Long, DeclaredIndex> all = current();
+        finishDrops();
+        if (all.isEmpty()) {
+            return;
+        }
+        for (long sequence : sequences) {
+            LedgerBlock block = state.ledger().blockOfSequence(sequence);
+            int number = (int) (sequence - block.header().firstSequence());
+            EntryLeaf leaf = block.leaf(number);
+            if (leaf.kind() != EntryLeaf.KIND_PUT || block.value(number).isErased()) {
+                continue; // A value that is gone had left the indexes before.
+            }
+            for (DeclaredIndex each : all.values()) {
+                if (leaf.isOf(each.table())) {
+                    try {
+                        each.erase(leaf.key(), sequence, block.value(number).value());
+                    } catch (IOException e) {
+                        repair(each, e);
+                        throw e;
+                    }
+                }
+            }
+        }
+    }
+
+    // ---- Answering
+
+    /** An index that can answer a query, and the part of it that has the answer. */
+    record Choice(DeclaredIndex index, IndexRange range) {}
+
+    /** The best index for a query, or null if none helps. It may lack entries. */
+    @Nullable
+    Choice choose(ParsedQuery query, long entries) throws IOException {
+        Choice best = null;
+        for (DeclaredIndex each : searchable(entries).values()) {
+            if (each.table().equals(query.table())) {
+                IndexRange range = IndexRange.of(each.fields(), query.ranges(), query.sortFields());
+                if (range != null
+                        && (best == null || range.value() > best.range().value())) {
+                    best = new Choice(each, range);
+                }
+            }
+        }
+        return best;
+    }
+
+    /** As {@link #current}. A reader first takes newer files of the writer instead of holding much in memory. */
+    Map<Long, DeclaredIndex> searchable(long entries) throws IOException {
+        if (options.readOnly()) {
+            for (DeclaredIndex each : current().values()) {
+                long missing = entries - each.index().reached().entries();
+                if (missing
+                                > (each.index().bytesInMemory() > FLUSHED_AT_CLOSE_BYTES_MIN
+                                                || !each.index().takesMore()
+                                        ? 0
+                                        : MANY_MIN)
+                        && each.index().isOvertaken()) {
+                    replace(each);
+                }
+            }
+        }
+        return current();
+    }
+
+    /** All declared indexes, sorted by table and name. */
+    public List<IndexInfo> list() throws IOException {
+        long entries = state.published().entries();
+        Map<String, IndexInfo> sorted = new TreeMap<>();
+        for (DeclaredIndex each : current().values()) {
+            boolean unused = reaches(each, entries, PATIENT);
+            sorted.put(each.table() + "/" + each.name(), each.info(entries));
+        }
+        return List.copyOf(sorted.values());
+    }
+
+    /** Stops the background work and closes the files. */
+    @Override
+    public void close() {
+        closed = true;
+        duty.cancel();
+        declared.values().forEach(each -> each.index().stop());
+        duty.stop();
+        for (DeclaredIndex each : declared.values()) {
+            try {
+                if (!state.hasFailed()
+                        && (each.index().entriesInMemory() >= FLUSHED_AT_CLOSE_MIN
+                                || each.index().bytesInMemory() >= FLUSHED_AT_CLOSE_BYTES_MIN)) {
+                    each.flush();
+                }
+            } catch (IOException e) {
+                LOG.warn("an index was not flushed at close, so the next open reads more: {}", e.toString());
+            } finally {
+                each.close();
+            }
+        }
+    }
+}

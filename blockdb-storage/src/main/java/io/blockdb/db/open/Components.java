@@ -1,0 +1,236 @@
+package io.blockdb.db.open;
+
+import io.blockdb.db.BackupOptions;
+import io.blockdb.db.BackupReport;
+import io.blockdb.db.Commit;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Options;
+import io.blockdb.db.Replication;
+import io.blockdb.db.Stats;
+import io.blockdb.db.VerifyProgress;
+import io.blockdb.db.VerifyReport;
+import io.blockdb.db.VerifyScope;
+import io.blockdb.db.backup.Backup;
+import io.blockdb.db.commit.BlockAppender;
+import io.blockdb.db.commit.LedgerBootstrap;
+import io.blockdb.db.commit.LocalReplication;
+import io.blockdb.db.commit.OfflineMemberReplication;
+import io.blockdb.db.commit.WritePath;
+import io.blockdb.db.erasure.ErasureOperations;
+import io.blockdb.db.erasure.RetentionSweeper;
+import io.blockdb.db.erasure.SpaceReclaimer;
+import io.blockdb.db.find.execution.FieldIndexVerifier;
+import io.blockdb.db.find.execution.FieldIndexes;
+import io.blockdb.db.find.execution.UniqueLookup;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.index.IndexMaintenance;
+import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.signing.SigningService;
+import io.blockdb.db.signing.SystemTableWriter;
+import io.blockdb.db.state.BlockInfoCache;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.ReadViewFactory;
+import io.blockdb.db.state.StatsReader;
+import io.blockdb.db.stateproofs.TableProvers;
+import io.blockdb.db.verify.Scrubber;
+import io.blockdb.db.verify.Verifier;
+import io.blockdb.io.FileSystem;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of an open database. They are built and closed here, so the order of both stands in one place.
+ *
+ * <p>Threading: any thread.
+ */
+public final class Components implements Closeable {
+    public final DataDirectory directory;
+    public final Options options;
+    public final LedgerState state;
+    public final List<String> recoveryNotes;
+    public final FieldIndexes fieldIndexes;
+    public final BlockAppender appender;
+    public final WritePath writePath;
+    public final SigningService signing;
+    public final TableProvers provers;
+    public final BlockInfoCache blocks;
+    public final ReadViewFactory views;
+    public final ErasureOperations erasures;
+
+    private final @Nullable IndexMaintenance maintenance;
+    private final @Nullable Replication replication;
+    private final Scrubber scrubber;
+    private final SpaceReclaimer reclaimer;
+    private final StatsReader statistics;
+
+    /** Recovers the ledger and the index of a directory. */
+    public interface Recovery {
+        DatabaseOpener.OpenResult run(DataDirectory directory, Options options) throws IOException;
+
+        /** The same without changing a byte. */
+        default LedgerState readOnly(DataDirectory directory, Options options) throws IOException {
+            return run(directory, options.withReadOnly(true)).state();
+        }
+    }
+
+    /** Records a step of the background erasure in the ledger. */
+    public interface SweepWriter {
+        Commit write(List<Long> sequences, String reason, Operation.Sweep progress) throws IOException;
+    }
+
+    private Components(
+            DataDirectory directory,
+            Options options,
+            DatabaseOpener.OpenResult opened,
+            Function<BlockAppender, @Nullable Replication> replicating) {
+        this.directory = directory;
+        this.options = options;
+        this.state = opened.state();
+        this.maintenance = opened.maintenance();
+        this.recoveryNotes = List.copyOf(opened.notes());
+        this.fieldIndexes = new FieldIndexes(directory, options, state);
+        this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes));
+        this.replication = replicating.apply(appender);
+        this.writePath = new WritePath(state, fieldIndexes, options, replication);
+        this.scrubber = new Scrubber(directory, options, state, state.duties());
+        SystemTableWriter own = operations -> writePath.system(operations, "");
+        this.signing = new SigningService(directory, options, state, own, replication, state.duties());
+        this.provers = new TableProvers(directory, options, state, signing, own, replication);
+        this.blocks = new BlockInfoCache(state);
+        this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
+        this.erasures =
+                new ErasureOperations(state, directory, options.environment().fileSystem());
+        this.reclaimer = new SpaceReclaimer(state, views, options);
+        this.statistics = new StatsReader(directory, options, state, maintenance, recoveryNotes);
+    }
+
+    /**
+     * Opens a directory, and starts the work in the background.
+     *
+     * @param replicating gives what commits the writes; null if only the engine is written to
+     */
+    public static Components open(
+            Path directory,
+            Options options,
+            Recovery recovery,
+            Function<BlockAppender, @Nullable Replication> replicating)
+            throws IOException {
+        FileSystem files = options.environment().fileSystem();
+        DataDirectory data = options.readOnly()
+                ? DataDirectory.openBesideWriter(files, directory)
+                : DataDirectory.open(files, directory, false, options.createIfMissing());
+        try {
+            Components parts = new Components(data, options, recovery.run(data, options), replicating);
+            parts.fieldIndexes.begin();
+            parts.scrubber.start();
+            parts.reclaimer.start();
+            parts.provers.begin();
+            return parts;
+        } catch (IOException | RuntimeException | Error e) {
+            data.closeAfter(e);
+            throw e;
+        }
+    }
+
+    /** Opens a database that commits its own writes, and founds its ledger. A member's directory refuses writes. */
+    public static Components openAlone(Path directory, Options options, Recovery recovery) throws IOException {
+        OfflineMemberReplication member = !options.readOnly()
+                        && DataDirectory.belongsToMember(options.environment().fileSystem(), directory)
+                ? new OfflineMemberReplication(directory)
+                : null;
+        Components parts = open(
+                directory,
+                options,
+                recovery,
+                appender -> member != null ? member : new LocalReplication(appender, options));
+        if (parts.state.head() == null && !options.readOnly()) {
+            if (member != null) {
+                try (parts) {
+                    throw member.refusal();
+                }
+            }
+            new LedgerBootstrap(parts.directory, options, parts.appender).runOrClose(parts);
+        }
+        return parts;
+    }
+
+    /** Makes what erases old values, and starts it if the options say so. */
+    public RetentionSweeper startSweeper(SweepWriter writer) {
+        RetentionSweeper sweeper = new RetentionSweeper(
+                state,
+                views,
+                blocks,
+                options,
+                reclaimer,
+                (due, reason, progress) -> erasures.await(writer.write(due, reason, progress)));
+        if (replication != null && options.backgroundErasure() && !options.readOnly()) {
+            sweeper.start(replication);
+        }
+        return sweeper;
+    }
+
+    /** Sizes, counts and heights. */
+    public Stats stats() throws IOException {
+        return statistics.read(scrubber.state(), signing.newestSize(), signing.problem());
+    }
+
+    /**
+     * Verifies the ledger and the indexes from the bytes on disk.
+     *
+     * @param checkOpen throws to end the verification early
+     */
+    public VerifyReport verify(Recovery recovery, VerifyScope scope, VerifyProgress progress, Runnable checkOpen)
+            throws IOException {
+        VerifyReport report = Verifier.open(
+                        directory, options, state, recovery::readOnly, scope, progress, System::nanoTime)
+                .runWhile(checkOpen);
+        return new FieldIndexVerifier(directory, state, fieldIndexes, options).addTo(report, scope);
+    }
+
+    /** Copies the present state of the directory. */
+    public BackupReport backup(Recovery recovery, Path target, BackupOptions how, CopyProgress progress)
+            throws IOException {
+        if (!options.readOnly()) {
+            return copyTo(target, how, progress);
+        }
+        // What another process has written must be in the backup, but this reader must not move on without a refresh.
+        Components present = openAlone(directory.root(), options, recovery);
+        try (present) {
+            return present.copyTo(target, how, progress);
+        }
+    }
+
+    private BackupReport copyTo(Path target, BackupOptions how, CopyProgress progress) throws IOException {
+        return new Backup(directory, options, state, how, progress)
+                .run(target, signing::checkpoint, signing::newest, signing::checkpointOf);
+    }
+
+    /** Completes the writes in progress, signs, syncs, and closes the files. Call it once. */
+    @Override
+    public void close() throws IOException {
+        // Duties may write, so they end before the writes do. Those that writers wait for end below.
+        state.duties().stop();
+        provers.close();
+        signing.stop();
+        writePath.close();
+        LsmIndex index = state.index();
+        try (directory;
+                index) {
+            try {
+                signing.signAtClose();
+                if (maintenance != null) {
+                    maintenance.close(state.hasFailed());
+                }
+            } finally {
+                // The maintenance removes erased values from the indexes until it ends.
+                fieldIndexes.close();
+                state.ledger().close();
+            }
+        }
+    }
+}

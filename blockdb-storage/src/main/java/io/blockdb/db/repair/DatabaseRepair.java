@@ -1,0 +1,420 @@
+package io.blockdb.db.repair;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.db.BackupRefusedException;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.Options;
+import io.blockdb.db.RepairReport;
+import io.blockdb.db.format.AnchorFormat;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.RunDirectories;
+import io.blockdb.db.index.FieldIndex;
+import io.blockdb.io.FileSystem;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerCopy;
+import io.blockdb.ledger.LedgerRepairer;
+import io.blockdb.ledger.SegmentRepairPlan;
+import io.blockdb.manifest.IndexVersion;
+import io.blockdb.manifest.Manifest;
+import io.blockdb.proof.Checkpoint;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repairs a database that is not open: repairs its ledger from data that can be proved, and rebuilds what is derived
+ * from it.
+ *
+ * <ol>
+ * <li>Repair a damaged ledger with {@link LedgerRepairer}. Headers and seals are restored from the surrounding data. Blocks
+ *   are taken only from the given copy, and only if the blocks on both sides of the gap confirm them. All erasures are
+ *   carried out again.
+ * <li>If blocks remain lost, stop. The report lists them, with the keys that the index still knows. The index is kept,
+ *   because it could not be rebuilt.
+ * <li>Otherwise discard the index if it is damaged, or if the ledger was repaired, since an erasure may have to be
+ *   repeated. Do the same with the ledger tree. Opening the database once rebuilds both.
+ * </ol>
+ *
+ * <p>Replaced files are kept ({@link Quarantine}). Crashes: each segment is replaced atomically, and the manifest is
+ * deleted before the files that it names. If a repair was interrupted, the next one completes it.
+ *
+ * <p>Threading: one thread.
+ */
+public final class DatabaseRepair {
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseRepair.class);
+    private static final String INDEX = "index/";
+    private static final String TREE = "tree/";
+    private static final String LEDGER = "ledger/";
+    private static final String HEAD = "ledger/HEAD";
+
+    /** Opens a database and closes it. */
+    @FunctionalInterface
+    public interface Opener {
+        void openAndClose(Path directory, Options options) throws IOException;
+    }
+
+    private final Path root;
+    private final Options options;
+    private final FileSystem fileSystem;
+    private final @Nullable Path copy;
+    private final Opener opener;
+    private final CopyProgress progress;
+
+    /** The damage found, by file relative to the data directory. */
+    private final Map<String, String> findings;
+
+    private final List<RepairReport.Step> steps = new ArrayList<>();
+    private final List<RepairReport.Loss> losses = new ArrayList<>();
+    private final List<String> notRepaired = new ArrayList<>();
+    private long bytesDone;
+    private boolean erasuresAgain;
+
+    /** @param opener opens the repaired database once, which rebuilds the files derived from the ledger */
+    public DatabaseRepair(
+            Path root,
+            Options options,
+            Map<String, String> findings,
+            @Nullable Path copy,
+            Opener opener,
+            CopyProgress progress) {
+        this.root = root;
+        this.options = options.withReadOnly(false).withCreateIfMissing(false);
+        this.fileSystem = options.environment().fileSystem();
+        this.findings = new LinkedHashMap<>(findings);
+        this.copy = copy;
+        this.opener = opener;
+        this.progress = progress;
+    }
+
+    public RepairReport run() throws IOException {
+        Quarantine quarantine =
+                new Quarantine(fileSystem, root, options.environment().clock().micros(), copy);
+        boolean rebuild;
+        List<Path> unfinished;
+        try (DataDirectory data = DataDirectory.open(fileSystem, root, false, false)) {
+            unfinished = Quarantine.unfinished(fileSystem, root);
+            boolean mended = repairLedger(data, quarantine);
+            if (!losses.isEmpty() || !notRepaired.isEmpty()) {
+                return ended(quarantine);
+            }
+            rebuild = discardDerived(data, quarantine, mended || !unfinished.isEmpty()) || erasuresAgain;
+            // The ledger is good except for the reported damage. Damage of other files does not prevent rebuilding.
+            rebuild &= notRepaired.isEmpty();
+            for (String file : findings.keySet()) {
+                if (!isLedger(file) && !isDerived(file)) {
+                    notRepaired.add(file + " cannot be rebuilt from the ledger: " + findings.get(file));
+                }
+            }
+        }
+        if (rebuild) {
+            opener.openAndClose(root, options);
+        }
+        for (Path report : unfinished) {
+            Quarantine.finish(fileSystem, report);
+            steps.add(new RepairReport.Step(
+                    root.relativize(report).toString(), "the interrupted repair that it describes was completed"));
+        }
+        return ended(quarantine);
+    }
+
+    private RepairReport ended(Quarantine quarantine) throws IOException {
+        RepairReport report = report(quarantine);
+        if (quarantine.isBegun() || !losses.isEmpty() || !notRepaired.isEmpty()) {
+            quarantine.report(report, true);
+        }
+        return report(quarantine);
+    }
+
+    private RepairReport report(Quarantine quarantine) {
+        return new RepairReport(
+                losses.isEmpty() && notRepaired.isEmpty(),
+                quarantine.name(),
+                List.copyOf(steps),
+                List.copyOf(losses),
+                List.copyOf(notRepaired));
+    }
+
+    private static boolean isLedger(String file) {
+        return file.startsWith(LEDGER);
+    }
+
+    private static boolean isDerived(String file) {
+        return file.startsWith(INDEX) || file.startsWith(TREE);
+    }
+
+    /** Whether a file belongs to an index of fields or a proved table, which has a directory in that of the main index. */
+    private static boolean isOfFields(String file) {
+        return file.startsWith(INDEX) && file.indexOf('/', INDEX.length()) > 0;
+    }
+
+    /** Repairs a damaged ledger. Returns whether a segment was replaced. */
+    private boolean repairLedger(DataDirectory data, Quarantine quarantine) throws IOException {
+        boolean damaged = findings.keySet().stream().anyMatch(file -> isLedger(file) && !file.equals(HEAD));
+        if (!damaged) {
+            return false;
+        }
+        if (copy == null) {
+            return repairLedger(data, quarantine, null);
+        }
+        try (DataDirectory good = DataDirectory.open(fileSystem, copy, true, false)) {
+            return repairLedger(data, quarantine, good);
+        }
+    }
+
+    private boolean repairLedger(DataDirectory data, Quarantine quarantine, @Nullable DataDirectory good)
+            throws IOException {
+        IndexVersion version = manifest(data);
+        LedgerId copyId = good == null ? null : Ledger.idOf(fileSystem, good.ledger());
+        LedgerId id = Ledger.idOf(fileSystem, data.ledger());
+        if (id == null) {
+            id = version != null && version.ledgerId() != null ? version.ledgerId() : anchoredId(data);
+        }
+        if (id == null) {
+            id = copyId;
+        }
+        if (good != null && copyId == null) {
+            throw new BackupRefusedException(good.root() + " contains no readable segment of a ledger");
+        }
+        if (good != null && !Objects.equals(copyId, id)) {
+            throw new BackupRefusedException(good.root() + " is a copy of ledger " + copyId + ", not of " + id);
+        }
+        if (id == null) {
+            notRepaired.add(LEDGER + ": the id of the ledger is unknown, because no segment is readable");
+            return false;
+        }
+        LedgerRepairer.Result found = runRepairer(data, good, id, version, false);
+        if (good != null && !found.lost().isEmpty()) {
+            LedgerRepairer.Result other = runRepairer(data, good, id, version, true);
+            found = other.lost().size() < found.lost().size() ? other : found;
+        }
+        for (SegmentRepairPlan plan : found.plans()) {
+            plan.write(fileSystem);
+            if (plan.replaces()) {
+                quarantine.keep(plan.name(), findings.getOrDefault(plan.name(), "damaged"));
+            }
+        }
+        if (!found.plans().isEmpty()) {
+            quarantine.report(report(quarantine), false);
+        }
+        if (!found.plans().isEmpty()
+                || (found.lost().isEmpty() && found.valuesLost().isEmpty())) {
+            forgetErasures(data, version);
+        }
+        for (SegmentRepairPlan plan : found.plans()) {
+            plan.install(fileSystem);
+            steps.add(new RepairReport.Step(plan.name(), String.join(", ", plan.changeTexts())));
+        }
+        for (LedgerRepairer.LostRange lost : found.lost()) {
+            recordLoss(lost);
+        }
+        for (long sequence : found.valuesLost()) {
+            notRepaired.add("The value of sequence " + sequence + " is missing or altered, but no entry erases it"
+                    + (good == null
+                            ? ""
+                            : found.lost().isEmpty()
+                                    ? ", and the copy does not contain it"
+                                    : "; a lost block may have erased it, so it is not taken from the copy"));
+        }
+        return !found.plans().isEmpty();
+    }
+
+    /**
+     * Makes the next open carry out all erasures again. The damage may be an erased value that reappeared, and a block
+     * from the copy may contain one. From here on, a crash cannot leave an erased value that is recorded as
+     * overwritten.
+     */
+    private void forgetErasures(DataDirectory data, @Nullable IndexVersion version) throws IOException {
+        erasuresAgain = true;
+        if (version != null && version.erasuresDoneThrough() > 0) {
+            Manifest.write(fileSystem, data.index(), version.withoutErasures());
+        }
+    }
+
+    private LedgerRepairer.Result runRepairer(
+            DataDirectory data,
+            @Nullable DataDirectory good,
+            LedgerId id,
+            @Nullable IndexVersion version,
+            boolean copyFirst)
+            throws IOException {
+        return new LedgerRepairer(
+                        fileSystem,
+                        data.ledger(),
+                        good == null ? null : good.ledger(),
+                        id,
+                        evidence(data, version, id),
+                        anchor(data, id),
+                        copyFirst,
+                        bytes -> progress.done(bytesDone += bytes, 0))
+                .run();
+    }
+
+    private void recordLoss(LedgerRepairer.LostRange lost) throws IOException {
+        long end = lost.toSequence() < 0 ? Long.MAX_VALUE : lost.toSequence();
+        losses.add(new RepairReport.Loss(
+                lost.file(),
+                lost.fromHeight(),
+                lost.toHeight(),
+                lost.fromSequence(),
+                lost.toSequence(),
+                new LostKeyFinder(fileSystem, root).find(lost.fromSequence(), end)));
+    }
+
+    private @Nullable IndexVersion manifest(DataDirectory data) throws IOException {
+        try {
+            return Manifest.read(fileSystem, data.index());
+        } catch (CorruptionException | UnsupportedFormatException e) {
+            LOG.warn("the manifest cannot be used as evidence: {}", e.getMessage());
+            return null;
+        }
+    }
+
+    /** The id of the ledger in the anchor, or null. */
+    private @Nullable LedgerId anchoredId(DataDirectory data) throws IOException {
+        Checkpoint signed = AnchorFormat.readUnverified(fileSystem, data.keys());
+        return signed == null ? null : signed.origin().ledgerId();
+    }
+
+    /** The root of the newest signed checkpoint in the anchor, or null. */
+    private LedgerRepairer.@Nullable Anchor anchor(DataDirectory data, LedgerId id) throws IOException {
+        Checkpoint signed = AnchorFormat.readUnverified(fileSystem, data.keys());
+        return signed == null || !signed.origin().ledgerId().equals(id)
+                ? null
+                : new LedgerRepairer.Anchor(signed.treeSize(), signed.root());
+    }
+
+    /** Points of the ledger that are known to have been on disk. */
+    private List<LedgerPoint> evidence(DataDirectory data, @Nullable IndexVersion version, LedgerId id)
+            throws IOException {
+        List<LedgerPoint> points = new ArrayList<>();
+        LedgerPoint reached = version == null || !Objects.equals(id, version.ledgerId()) ? null : version.reached();
+        if (reached != null) {
+            points.add(reached);
+        }
+        try {
+            LedgerPoint recorded = LedgerCopy.recorded(fileSystem, data.ledger());
+            if (!recorded.isGenesis()) {
+                points.add(recorded);
+            }
+        } catch (CorruptionException e) {
+            LOG.warn("the record of the last clean close cannot be used as evidence: {}", e.getMessage());
+        }
+        return points;
+    }
+
+    /**
+     * Quarantines damaged derived files, so that opening the database rebuilds them.
+     *
+     * @param all whether to discard all derived files
+     * @return whether there is anything to rebuild
+     */
+    private boolean discardDerived(DataDirectory data, Quarantine quarantine, boolean all) throws IOException {
+        List<String> damaged =
+                findings.keySet().stream().filter(DatabaseRepair::isDerived).toList();
+        boolean head = findings.containsKey(HEAD);
+        if (damaged.isEmpty() && !head && !all) {
+            return false;
+        }
+        String manifest = INDEX + Manifest.FILE_NAME;
+        IndexVersion version = manifest(data);
+        LedgerId id = Ledger.idOf(fileSystem, data.ledger());
+        LedgerPoint reached = version == null || !Objects.equals(id, version.ledgerId()) ? null : version.reached();
+        for (String file : damaged) {
+            if (isOfFields(file)) {
+                // Not kept: it may have parts of values that are erased later.
+                String directory = file.substring(0, file.indexOf('/', INDEX.length()));
+                if (RunDirectories.isName(directory.substring(INDEX.length()))) {
+                    RunDirectories.delete(fileSystem, root.resolve(directory));
+                } else {
+                    FieldIndex.delete(fileSystem, root.resolve(directory));
+                }
+                steps.add(new RepairReport.Step(directory, "deleted, and built again from the ledger"));
+                continue;
+            }
+            quarantine.keep(file, findings.getOrDefault(file, ""));
+        }
+        if (head) {
+            quarantine.keep(HEAD, findings.getOrDefault(HEAD, ""));
+        }
+        boolean index = all || damaged.stream().anyMatch(file -> file.startsWith(INDEX) && !isOfFields(file));
+        if (index) {
+            quarantine.keep(manifest, "it describes the index that is rebuilt");
+        }
+        quarantine.report(report(quarantine), false);
+        // The manifest is evidence of how far the ledger was synced. Record that beside the ledger before the manifest
+        // is deleted.
+        try (Ledger ledger = Ledger.open(
+                options.environment(),
+                data.ledger(),
+                data.quarantine(),
+                options.ledgerOptions(),
+                reached,
+                blocks -> 0)) {
+            ledger.recordHead();
+        } catch (CorruptionException e) {
+            notRepaired.add("The ledger is damaged and must be repaired first: " + e.getMessage());
+            return false;
+        }
+        if (head) {
+            steps.add(new RepairReport.Step(HEAD, "written again"));
+        }
+        if (index) {
+            delete(manifest);
+            damaged.stream().filter(file -> file.startsWith(INDEX)).forEach(this::rebuilt);
+            for (String file : damaged) {
+                if (file.startsWith(INDEX)) {
+                    delete(file);
+                }
+            }
+        }
+        discardTree(damaged, all);
+        return true;
+    }
+
+    private void rebuilt(String file) {
+        steps.add(new RepairReport.Step(file, "moved to quarantine; the index was rebuilt from the ledger"));
+    }
+
+    private void discardTree(List<String> damaged, boolean all) throws IOException {
+        boolean tree = all || damaged.stream().anyMatch(file -> file.startsWith(TREE));
+        Path directory = root.resolve(TREE);
+        if (!tree || !fileSystem.exists(directory)) {
+            return;
+        }
+        deleteBelow(directory);
+        for (String file : damaged) {
+            if (file.startsWith(TREE)) {
+                steps.add(new RepairReport.Step(file, "moved to quarantine; the tree was rebuilt from the ledger"));
+            }
+        }
+    }
+
+    private void deleteBelow(Path directory) throws IOException {
+        for (String name : fileSystem.list(directory)) {
+            Path path = directory.resolve(name);
+            if (fileSystem.isDirectory(path)) {
+                deleteBelow(path);
+            }
+            fileSystem.delete(path);
+        }
+        fileSystem.syncDirectory(directory);
+    }
+
+    private void delete(String file) throws IOException {
+        Path path = root.resolve(file);
+        if (fileSystem.exists(path) && !fileSystem.isDirectory(path)) {
+            fileSystem.delete(path);
+            fileSystem.syncDirectory(Objects.requireNonNull(path.getParent()));
+        }
+    }
+}

@@ -1,0 +1,317 @@
+package io.blockdb.db.restore;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.BackupRefusedException;
+import io.blockdb.db.BucketReport;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.Options;
+import io.blockdb.db.RestoreReport;
+import io.blockdb.db.RestoreResult;
+import io.blockdb.db.backup.Backup;
+import io.blockdb.db.backup.BucketFormat.End;
+import io.blockdb.db.backup.LedgerIntegrityCheck;
+import io.blockdb.db.backup.LossReport;
+import io.blockdb.db.backup.TimeStampCopier;
+import io.blockdb.db.format.AnchorFormat;
+import io.blockdb.db.format.BackupFormat;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.FileCopies;
+import io.blockdb.db.format.KnownBackups;
+import io.blockdb.db.format.MemberList;
+import io.blockdb.db.repair.DatabaseRepair;
+import io.blockdb.db.signing.CheckpointSignatures;
+import io.blockdb.io.FileSystem;
+import io.blockdb.ledger.DivergedException;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerCopy;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.ProofException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates a database from a backup, and proves it before anybody opens it.
+ *
+ * <ol>
+ * <li>Copy the ledger into a temporary directory inside the target, and read the copy back.
+ * <li>Check the whole ledger: chain, roots, values, erasures. Compare its root with the backup's checkpoint, and check
+ *   the checkpoint with keys that the caller trusts, or else with the keys that the ledger names. Trusted keys must
+ *   have signed every block.
+ * <li>Rebuild the index. The one in the backup is not used, because nothing proves it.
+ * <li>Move the files into the target.
+ * </ol>
+ *
+ * <p>Crashes: the next run continues with the temporary directory.
+ *
+ * <p>Threading: one thread.
+ */
+public final class BackupRestore {
+    private final Path backup;
+    private final Path target;
+    private final Options options;
+    private final @Nullable CheckpointVerifier trusted;
+    private final DatabaseRepair.Opener opener;
+    private final CopyProgress progress;
+    private final FileSystem fileSystem;
+    private final FileCopies copies;
+    private final RestoreTarget place;
+    private long bytesDone;
+    private long bytesTotal;
+
+    /** Where the copied blocks end, and how many erasures of later blocks were repeated after them. */
+    private record Copied(End end, long erasures) {}
+
+    /** @param opener opens the restored database once, which rebuilds its index */
+    public BackupRestore(
+            Path backup,
+            Path target,
+            Options options,
+            @Nullable CheckpointVerifier trusted,
+            DatabaseRepair.Opener opener,
+            CopyProgress progress) {
+        this.backup = backup.toAbsolutePath().normalize();
+        this.target = target.toAbsolutePath().normalize();
+        this.options = options.withReadOnly(false).withCreateIfMissing(false);
+        this.trusted = trusted;
+        this.opener = opener;
+        this.progress = progress;
+        this.fileSystem = options.environment().fileSystem();
+        this.copies = new FileCopies(fileSystem);
+        this.place = new RestoreTarget(fileSystem, target);
+    }
+
+    /** @param dropUnsigned whether to leave out the blocks after the checkpoint */
+    public RestoreResult run(boolean dropUnsigned) throws IOException {
+        Path temporary = begin();
+        RestoreResult result;
+        try (DataDirectory from = DataDirectory.open(fileSystem, backup, true, false)) {
+            BackupFormat.Content content = content(from.root());
+            result = copy(
+                    from,
+                    temporary,
+                    content,
+                    content.checkpoint() ? Backup.readCheckpoint(fileSystem, from.root()) : null,
+                    dropUnsigned);
+        }
+        if (result.isReadOnly()) {
+            DataDirectory.markAsPast(fileSystem, temporary);
+        }
+        finish();
+        return result;
+    }
+
+    /** Checks the target, and returns the temporary directory. */
+    Path begin() throws IOException {
+        if (target.startsWith(backup) || backup.startsWith(target)) {
+            throw new IllegalArgumentException(
+                    target + " and " + backup + ": the restored database needs its own directory");
+        }
+        return place.begin();
+    }
+
+    /** Copies one ledger into a temporary directory, proves it, and builds its index. */
+    RestoreResult copy(
+            DataDirectory from,
+            Path temporary,
+            BackupFormat.Content content,
+            @Nullable Checkpoint checkpoint,
+            boolean dropUnsigned)
+            throws IOException {
+        if (checkpoint == null && trusted != null) {
+            throw new BackupRefusedException(
+                    from.root()
+                            + " has no checkpoint, because none could be signed when it was made; so it cannot be proved with keys");
+        }
+        LedgerPoint head = content.head();
+        long wanted = checkpoint == null || trusted == null ? head.blocks() : checkpoint.treeSize();
+        if (wanted < head.blocks() && (!dropUnsigned || wanted == 0)) {
+            throw new BackupRefusedException(
+                    from.root() + " cannot be proved: the given keys have not signed its blocks "
+                            + wanted + " to " + (head.blocks() - 1)
+                            + ". A restore without keys takes them too. Unless the backup has"
+                            + " shards, 'restore --drop-unsigned' leaves them out, and lists their entries");
+        }
+        place.create();
+        bytesTotal = 2
+                * content.files().stream()
+                        .filter(file -> file.name().startsWith("ledger/"))
+                        .mapToLong(BackupFormat.File::size)
+                        .sum();
+        Copied copied;
+        RestoreReport report;
+        try {
+            copied = wanted < head.blocks()
+                    ? copyFirst(wanted, from, temporary, content)
+                    : copyAll(from, temporary, content);
+            try (DataDirectory to = DataDirectory.open(fileSystem, temporary, false, true)) {
+                report = prove(from, to, content, checkpoint, copied.end);
+            }
+        } catch (CorruptionException | DivergedException e) {
+            throw new BackupRefusedException(from.root() + " cannot be proved: " + e.getMessage(), e);
+        }
+        // The stamps of all shards lie at the top of a data directory.
+        long damaged;
+        try (LossReport lost = new LossReport(fileSystem, place.temporary())) {
+            TimeStampCopier.restore(options.environment(), from.root(), place.temporary(), report, lost);
+            damaged = lost.damagedObjects();
+        }
+        MemberList.copy(fileSystem, from.root(), temporary);
+        opener.openAndClose(temporary, options.withCheckpointAtClose(false));
+        End end = copied.end;
+        return new RestoreResult(
+                new BucketReport(
+                        List.of(report),
+                        end.time(),
+                        bytesTotal / 2,
+                        head.blocks() - end.blocks(),
+                        copied.erasures,
+                        false,
+                        0,
+                        0),
+                head.entries() - end.entries(),
+                0,
+                damaged);
+    }
+
+    private Copied copyAll(DataDirectory from, Path temporary, BackupFormat.Content content) throws IOException {
+        LedgerPoint head = content.head();
+        if (fileSystem.exists(temporary.resolve(BackupFormat.PART_NAME))
+                && BackupFormat.read(fileSystem, temporary, BackupFormat.PART_NAME)
+                        .files()
+                        .isEmpty()) {
+            place.clear(); // An earlier run has written blocks, not copied files.
+        }
+        try (DataDirectory to = DataDirectory.open(fileSystem, temporary, false, true)) {
+            place.prepare(to.root(), content);
+            new LedgerCopy(
+                            fileSystem,
+                            from.ledger(),
+                            to.ledger(),
+                            content.ledgerId(),
+                            false,
+                            options.diskReserve(),
+                            this::progress)
+                    .run(Ledger.GENESIS, head);
+        }
+        return new Copied(new End(head.blocks(), head.entries(), head.lastHash(), head.timestamp()), 0);
+    }
+
+    private Copied copyFirst(long blocks, DataDirectory from, Path temporary, BackupFormat.Content content)
+            throws IOException {
+        place.clear();
+        try (Ledger source = read(from, content.head());
+                LedgerRestoreWriter writer = new LedgerRestoreWriter(temporary, options, blocks - 1, Long.MAX_VALUE);
+                LossReport losses = new LossReport(fileSystem, temporary)) {
+            writer.takeAll(source, losses, this::progress);
+            if (losses.lostValues() > 0) {
+                throw new CorruptionException("ledger/", 0, 0, "values are missing, but no entry erases them");
+            }
+            return new Copied(writer.end(), writer.erasedLater().size());
+        }
+    }
+
+    private Ledger read(DataDirectory directory, LedgerPoint head) throws IOException {
+        return Ledger.open(
+                options.environment(),
+                directory.ledger(),
+                directory.quarantine(),
+                options.withReadOnly(true).ledgerOptions(),
+                head,
+                blocks -> 0);
+    }
+
+    /** Moves the files into the target. */
+    void finish() throws IOException {
+        place.finish();
+    }
+
+    private BackupFormat.Content content(Path root) throws IOException {
+        if (!fileSystem.exists(root.resolve(BackupFormat.FILE_NAME))) {
+            throw new BackupRefusedException(
+                    fileSystem.exists(root.resolve(BackupFormat.PART_NAME))
+                            ? root + " is an unfinished backup; run 'backup' again"
+                            : root + " is not a backup: it has no file " + BackupFormat.FILE_NAME
+                                    + ". To use a copy of a data directory, open it directly");
+        }
+        try {
+            return BackupFormat.read(fileSystem, root, BackupFormat.FILE_NAME);
+        } catch (CorruptionException e) {
+            throw new BackupRefusedException(root + " cannot be proved: " + e.getMessage(), e);
+        }
+    }
+
+    private RestoreReport prove(
+            DataDirectory from,
+            DataDirectory to,
+            BackupFormat.Content content,
+            @Nullable Checkpoint checkpoint,
+            End end)
+            throws IOException {
+        LedgerIntegrityCheck proof = new LedgerIntegrityCheck(checkpoint == null ? 0 : checkpoint.treeSize());
+        try (Ledger ledger = read(to, LedgerCopy.recorded(fileSystem, to.ledger()))) {
+            proof.run(ledger, this::progress);
+        }
+        if (checkpoint != null) {
+            check(from.root(), checkpoint, proof, content);
+            copies.write(AnchorFormat.signed(checkpoint), to.keys().resolve(AnchorFormat.FILE_NAME));
+        }
+        if (content.keys()) {
+            for (String name : fileSystem.list(from.keys())) {
+                if (name.endsWith(".pem")) {
+                    copies.copy(from.keys().resolve(name), to.keys().resolve(name), true);
+                }
+            }
+        }
+        fileSystem.syncDirectory(to.keys());
+        // Anyone who erases a value in the restored database must learn that the backup still contains it.
+        KnownBackups.record(
+                fileSystem,
+                to.root(),
+                new KnownBackups.KnownBackup(
+                        backup, content.timeMicros(), content.head().blocks() - 1));
+        return new RestoreReport(
+                content.ledgerId(),
+                end.blocks(),
+                end.entries(),
+                proof.erased(),
+                checkpoint == null ? 0 : checkpoint.treeSize(),
+                trusted != null,
+                proof.keys(),
+                content.keys());
+    }
+
+    private void progress(long bytes) {
+        progress.done(bytesDone += bytes, bytesTotal);
+    }
+
+    private void check(Path root, Checkpoint checkpoint, LedgerIntegrityCheck proof, BackupFormat.Content content)
+            throws BackupRefusedException {
+        String where = root + " cannot be proved: ";
+        if (!checkpoint.origin().ledgerId().equals(content.ledgerId())) {
+            throw new BackupRefusedException(where + "the checkpoint belongs to ledger "
+                    + checkpoint.origin().ledgerId() + ", but the blocks belong to " + content.ledgerId());
+        }
+        if (!Objects.equals(checkpoint.root(), proof.root())) {
+            throw new BackupRefusedException(where + "the checkpoint says that the root of " + checkpoint.treeSize()
+                    + " blocks is " + checkpoint.root() + ", found "
+                    + (proof.root() == null ? "only " + content.head().blocks() + " blocks" : proof.root()));
+        }
+        CheckpointVerifier verifier = trusted;
+        try {
+            if (verifier != null) {
+                verifier.verify(checkpoint);
+            }
+        } catch (ProofException e) {
+            throw new BackupRefusedException(where + e.getMessage(), e);
+        }
+        String problem = verifier == null ? CheckpointSignatures.problem(checkpoint, proof.keys()) : null;
+        if (problem != null) {
+            throw new BackupRefusedException(where + problem);
+        }
+    }
+}

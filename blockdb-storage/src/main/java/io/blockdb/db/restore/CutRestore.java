@@ -1,0 +1,150 @@
+package io.blockdb.db.restore;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerId;
+import io.blockdb.db.BackupRefusedException;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.NoDatabaseException;
+import io.blockdb.db.Options;
+import io.blockdb.db.RestoreReport;
+import io.blockdb.db.backup.ShardCopy;
+import io.blockdb.db.format.BackupFormat;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.repair.DatabaseRepair;
+import io.blockdb.io.FileSystem;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.ShardLayout;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the data directory of a server from a backup of all shards. {@link BackupRestore} copies and proves each ledger up to
+ * the cut. The files move into place when it has all of them.
+ *
+ * <p>Threading: one thread.
+ */
+public final class CutRestore {
+    private final Path backup;
+    private final Path target;
+    private final Options options;
+    private final FileSystem fileSystem;
+    private final List<CheckpointVerifier> trusted;
+    private final Opener opener;
+    private final CopyProgress progress;
+
+    /** Opens a restored ledger once, which rebuilds its index. */
+    @FunctionalInterface
+    public interface Opener {
+        /** Returns the shards that the ledger names, or null. */
+        @Nullable
+        ShardLayout openAndClose(Path directory, Options options) throws IOException;
+    }
+
+    public CutRestore(
+            Path backup,
+            Path target,
+            Options options,
+            List<CheckpointVerifier> trusted,
+            Opener opener,
+            CopyProgress progress) {
+        this.backup = backup;
+        this.target = target;
+        this.options = options.withAnchorPath(null); // One file cannot be the anchor of several ledgers.
+        this.fileSystem = options.environment().fileSystem();
+        this.trusted = trusted;
+        this.opener = opener;
+        this.progress = progress;
+    }
+
+    /** As {@code Restore.hasShards}. */
+    public static boolean hasShards(FileSystem fileSystem, Path backup) throws IOException {
+        return fileSystem.exists(backup)
+                && fileSystem.isDirectory(backup)
+                && !Collections.disjoint(fileSystem.list(backup), List.of(BackupFormat.CUT_NAME, ShardCopy.name(0)));
+    }
+
+    /** As {@code Restore.restoreShards}. */
+    public List<RestoreReport> run() throws IOException {
+        List<BackupFormat.Shard> shards = describe();
+        List<BackupRestore> restores = new ArrayList<>();
+        for (int shard = 0; shard < shards.size(); shard++) {
+            restores.add(restoreOf(shards, shard));
+        }
+        Path temporary = restores.get(0).begin();
+        List<RestoreReport> reports = new ArrayList<>();
+        for (int shard = 0; shard < shards.size(); shard++) {
+            Path to = shard == 0 ? temporary : temporary.resolve("shards/" + shard);
+            try (DataDirectory from =
+                    DataDirectory.open(fileSystem, backup.resolve(ShardCopy.name(shard)), true, false)) {
+                reports.add(restores.get(shard)
+                        .copy(
+                                from,
+                                to,
+                                shards.get(shard).ledger(),
+                                shards.get(shard).checkpoint(),
+                                false)
+                        .report()
+                        .ledgers()
+                        .get(0));
+            } catch (NoDatabaseException e) {
+                throw new BackupRefusedException(backup + " has lost the ledger of " + ShardCopy.name(shard), e);
+            }
+            if (shard > 0) {
+                fileSystem.delete(to.resolve(BackupFormat.PART_NAME));
+                fileSystem.syncDirectory(to);
+            }
+        }
+        restores.get(0).finish();
+        return reports;
+    }
+
+    private List<BackupFormat.Shard> describe() throws IOException {
+        if (!fileSystem.exists(backup.resolve(BackupFormat.CUT_NAME))) {
+            throw new BackupRefusedException(backup + " is an unfinished backup; run 'backup' again");
+        }
+        try {
+            return BackupFormat.readCut(fileSystem, backup);
+        } catch (CorruptionException e) {
+            throw new BackupRefusedException(backup + " cannot be proved: " + e.getMessage(), e);
+        }
+    }
+
+    private BackupRestore restoreOf(List<BackupFormat.Shard> shards, int shard) {
+        LedgerId id = shards.get(shard).ledger().ledgerId();
+        CheckpointVerifier verifier = trusted.stream()
+                .filter(each -> each.origin().ledgerId().equals(id))
+                .findAny()
+                .orElse(null);
+        if (verifier == null && !trusted.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "no key was given for shard " + shard + ", ledger " + id + "; each shard has its own keys");
+        }
+        DatabaseRepair.Opener checking = (root, how) -> {
+            ShardLayout layout = opener.openAndClose(root, how);
+            if (layout == null
+                    || layout.count() != shards.size()
+                    || layout.shardOf(id) != shard
+                    || !layout.ledger(0).equals(shards.get(0).ledger().ledgerId())) {
+                throw new BackupRefusedException(backup + " cannot be proved: ledger " + id
+                        + " does not say that it is shard " + shard + " of these " + shards.size());
+            }
+        };
+        long before = work(shards.subList(0, shard));
+        long all = work(shards);
+        return new BackupRestore(
+                backup, target, options, verifier, checking, (done, total) -> progress.done(before + done, all));
+    }
+
+    /** Each byte is copied, and then proved. */
+    private static long work(List<BackupFormat.Shard> shards) {
+        return 2
+                * shards.stream()
+                        .flatMap(shard -> shard.ledger().files().stream())
+                        .mapToLong(BackupFormat.File::size)
+                        .sum();
+    }
+}

@@ -1,0 +1,314 @@
+package io.blockdb.db.restore;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.Options;
+import io.blockdb.db.RestoreReport;
+import io.blockdb.db.backup.BucketAudit;
+import io.blockdb.db.backup.BucketErasures;
+import io.blockdb.db.backup.BucketFormat.End;
+import io.blockdb.db.backup.BucketFormat.Values;
+import io.blockdb.db.backup.BucketLedgerVerifier;
+import io.blockdb.db.backup.BucketObjects;
+import io.blockdb.db.backup.LossReport;
+import io.blockdb.db.format.AnchorFormat;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.FileCopies;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.ErasuresTable;
+import io.blockdb.db.signing.CheckpointSignatures;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.SequenceSet;
+import io.blockdb.ledger.BlockEntry;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.ledger.StoredValue;
+import io.blockdb.proof.BlockHeader;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.MerkleTree;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes one ledger of a backup into a new data directory, up to a height and a time. Of later blocks it
+ * takes only the erasures of values that it has. They form new blocks, because a ledger must explain each missing value.
+ *
+ * <p>Threading: one thread.
+ */
+final class LedgerRestoreWriter implements Closeable {
+    /** The reasons of the erasures that a restore adds. */
+    private static final String LOST = "lost";
+
+    private static final String UNPROVED = "erased in a block that was not restored";
+    private static final int ERASURES_PER_BLOCK = 100;
+
+    private final FileSystem fileSystem;
+    private final DataDirectory directory;
+    private final Ledger ledger;
+    private final long lastHeight;
+    private final long lastTime;
+    private final BucketErasures erasures = new BucketErasures();
+    private final SequenceSet erasedLater = new SequenceSet();
+    private final SequenceSet erasedUnproved = new SequenceSet();
+    private End end = End.NONE;
+    private long erased;
+    private long lostValues;
+
+    LedgerRestoreWriter(Path root, Options options, long lastHeight, long lastTime) throws IOException {
+        this.fileSystem = options.environment().fileSystem();
+        this.lastHeight = lastHeight;
+        this.lastTime = lastTime;
+        this.directory = DataDirectory.open(fileSystem, root, false, true);
+        try {
+            this.ledger = Ledger.open(
+                    options.environment(),
+                    directory.ledger(),
+                    directory.quarantine(),
+                    options.ledgerOptions(),
+                    null,
+                    blocks -> 0);
+        } catch (IOException | RuntimeException | Error e) {
+            directory.closeAfter(e);
+            throw e;
+        }
+    }
+
+    boolean wants(BlockHeader header) {
+        return header.height() <= lastHeight && header.timestamp() <= lastTime;
+    }
+
+    /** Lets an audit check the blocks that an interrupted restore has written, and goes on after them. */
+    void resume(BucketAudit audit, int shard) throws IOException {
+        if (ledger.head() == null) {
+            return;
+        }
+        try (LedgerCursor cursor = ledger.blocksFrom(Ledger.GENESIS)) {
+            for (LedgerBlock block; (block = cursor.next()) != null; ) {
+                Values values = new Values(block.header().firstSequence());
+                for (int i = 0; i < block.entryCount(); i++) {
+                    if (!wants(block.header())) {
+                        noteLater(BucketErasures.erasedBy(block.leaf(i)));
+                    } else if (block.saltLength(i) > 0 && !block.value(i).isErased()) {
+                        values.present().put(values.first() + i, block.value(i));
+                    }
+                }
+                if (wants(block.header())) {
+                    audit.replay(shard, block, values);
+                    note(block, values);
+                }
+            }
+        }
+    }
+
+    private void note(LedgerBlock block, Values values) throws IOException {
+        erased += erasures.add(List.of(block), values);
+        end = End.after(block);
+    }
+
+    /** Returns whether the ledger has the erased value, and no erasure for it yet. */
+    private boolean noteLater(long target) {
+        if (target < 0 || target >= end.entries()) {
+            return false;
+        }
+        erasures.unexplained().remove(target);
+        return erasedLater.add(target);
+    }
+
+    void take(LedgerBlock block, Values values) throws IOException {
+        BlockHeader header = block.header();
+        boolean wanted = wants(header);
+        List<BlockEntry> entries = new ArrayList<>();
+        for (int i = 0; i < block.entryCount(); i++) {
+            if (wanted) {
+                entries.add(entry(block.leafBytes(i), BucketLedgerVerifier.valueOf(block, i, values)));
+            } else if (noteLater(BucketErasures.erasedBy(block.leaf(i)))) {
+                entries.add(entry(block.leafAlone(i), block.value(i)));
+            }
+        }
+        if (wanted) {
+            ledger.append(header, entries, block.position());
+            note(block, values);
+        } else if (end.blocks() == 0) {
+            throw new IllegalArgumentException("the ledger began after that time, so there is nothing to restore");
+        } else {
+            appendErasures(entries, header.timestamp());
+        }
+    }
+
+    /** Takes the wanted blocks of a copy, and lists the entries of the others. */
+    void takeAll(Ledger copy, LossReport losses, LongConsumer progress) throws IOException {
+        try (LedgerCursor cursor = copy.blocksFrom(Ledger.GENESIS)) {
+            for (LedgerBlock block; (block = cursor.next()) != null; ) {
+                if (wants(block.header())) {
+                    take(block, intactValues(block));
+                } else {
+                    for (int i = 0; i < block.entryCount(); i++) {
+                        losses.entry(0, block, i);
+                        takeUnproved(block.leaf(i));
+                    }
+                }
+                progress.accept(block.frameLength());
+            }
+        }
+        CorruptionException damage = copy.damage();
+        if (damage != null) {
+            throw damage;
+        }
+        explainMissing(0, false, losses);
+        ledger.sync();
+    }
+
+    /** A value may have been half overwritten when it was copied. */
+    private static Values intactValues(LedgerBlock block) throws IOException {
+        Values values = new Values(block.header().firstSequence());
+        for (int i = 0; i < block.entryCount(); i++) {
+            int index = i;
+            StoredValue value = block.saltLength(i) == 0 ? null : BucketObjects.ifIntact(() -> block.value(index));
+            if (value != null && !value.isErased()) {
+                values.present().put(values.first() + i, value);
+            }
+        }
+        return values;
+    }
+
+    /** Notes the erasure that an entry of an unproved block may be. */
+    void takeUnproved(EntryLeaf leaf) {
+        long target = BucketErasures.erasedBy(leaf);
+        if (target >= 0 && target < end.entries()) {
+            erasedUnproved.add(target);
+        }
+    }
+
+    /**
+     * Appends an erasure for each missing value that has none, and reports those that no block has erased.
+     *
+     * @param obey whether an unproved erasure also removes a value that the backup still has
+     */
+    void explainMissing(int shard, boolean obey, LossReport losses) throws IOException {
+        SequenceSet missing = erasures.unexplained();
+        LongUnaryOperator next =
+                from -> Math.min(missing.next(from), obey ? erasedUnproved.next(from) : SequenceSet.NONE);
+        ledger.sync();
+        List<BlockEntry> entries = new ArrayList<>();
+        LedgerBlock block = null;
+        for (long sequence = next.applyAsLong(0);
+                sequence != SequenceSet.NONE;
+                sequence = next.applyAsLong(sequence + 1)) {
+            block = block != null && block.holds(sequence) ? block : ledger.blockOfSequence(sequence);
+            int index = (int) (sequence - block.header().firstSequence());
+            EntryLeaf leaf = block.leaf(index);
+            boolean present = leaf.saltLength() > 0
+                    && !block.value(index).isErased()
+                    && !erasures.kept().contains(sequence);
+            if ((present || missing.contains(sequence)) && erasedLater.add(sequence)) {
+                boolean lost = !erasedUnproved.contains(sequence);
+                if (lost) {
+                    losses.value(shard, sequence, leaf);
+                    lostValues++;
+                }
+                entries.add(erasure(sequence, leaf, lost ? LOST : UNPROVED));
+            }
+            if (entries.size() == ERASURES_PER_BLOCK) {
+                appendErasures(entries, 0);
+                entries = new ArrayList<>();
+            }
+        }
+        appendErasures(entries, 0);
+    }
+
+    private static BlockEntry erasure(long sequence, EntryLeaf erased, String reason) {
+        byte[] none = {};
+        byte[] value = ErasuresTable.value(erased.table(), erased.key(), reason);
+        byte[] leaf = EntryLeaf.encode(
+                EntryLeaf.KIND_PUT,
+                none,
+                SystemTables.ERASURES,
+                SystemTables.erasureKey(sequence),
+                value,
+                none,
+                0,
+                false);
+        return entry(leaf, new StoredValue(value, none));
+    }
+
+    void sync() throws IOException {
+        ledger.sync();
+    }
+
+    private static BlockEntry entry(byte[] leaf, StoredValue value) {
+        return new BlockEntry(leaf, MerkleTree.leafHash(leaf).toBytes(), value);
+    }
+
+    private void appendErasures(List<BlockEntry> entries, long time) throws IOException {
+        if (entries.isEmpty()) {
+            return;
+        }
+        MerkleTree tree = new MerkleTree();
+        entries.forEach(entry -> tree.append(MerkleTree.leafHash(entry.leaf())));
+        LedgerPoint head = Objects.requireNonNull(ledger.head());
+        BlockHeader header = new BlockHeader(
+                entries.size(),
+                head.blocks(),
+                head.entries(),
+                Math.max(time, head.timestamp()),
+                ledger.ledgerId(),
+                head.lastHash(),
+                tree.root());
+        ledger.append(header, entries, head.position());
+    }
+
+    /** The end of the blocks that are those of the backup. */
+    End end() {
+        return end;
+    }
+
+    /** Sequences of the values that the added blocks erase. */
+    SequenceSet erasedLater() {
+        return erasedLater;
+    }
+
+    /**
+     * Syncs the ledger, and stores a checkpoint of its first blocks.
+     *
+     * @param whole what was proved of the ledger in the backup
+     */
+    RestoreReport finish(RestoreReport whole, @Nullable Checkpoint checkpoint) throws IOException {
+        ledger.sync();
+        if (checkpoint != null) {
+            if (checkpoint.treeSize() > end.blocks()
+                    || !ledger.tree().rootAt(checkpoint.treeSize()).equals(checkpoint.root())
+                    || CheckpointSignatures.problem(checkpoint, whole.keys()) != null) {
+                throw new CorruptionException(
+                        "points/", 0, 0, "the checkpoint of " + checkpoint.treeSize() + " blocks is not valid");
+            }
+            new FileCopies(fileSystem)
+                    .write(AnchorFormat.signed(checkpoint), directory.keys().resolve(AnchorFormat.FILE_NAME));
+            fileSystem.syncDirectory(directory.keys());
+        }
+        return new RestoreReport(
+                whole.ledgerId(),
+                end.blocks(),
+                end.entries(),
+                erased + erasedLater.size() - lostValues,
+                Math.min(whole.checkpointSize(), end.blocks()),
+                whole.trusted(),
+                whole.keys(),
+                false);
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (directory) {
+            ledger.close();
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package io.blockdb.db.stateproofs;
+
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.db.format.RunDirectories;
+import io.blockdb.io.AtomicFileWriter;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.ReadableFile;
+import io.blockdb.io.WritableFile;
+import io.blockdb.ledger.Ledger;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The directory with the runs of one table. Its file {@code RUNS} says which forest an open continues with:
+ *
+ * <pre>
+ *   "BDBR" | u8 version 1 | table | i64 blocks | hash of the last block | i64 changedAt | varint runs
+ *   for each run: {@link SortedRun.Head} | name of its file, or empty | its bytes if it has no file
+ *   CRC32C of all before
+ * </pre>
+ *
+ * <p>Threading: {@link #newFile} from any thread, the rest from one at a time.
+ */
+final class RunFiles {
+    static final String NAME = "RUNS";
+    private static final int MAGIC = 0x42444252;
+    private static final int VERSION = 1;
+    private static final int LENGTH_MAX = 64 << 20;
+
+    private final FileSystem files;
+    private final Path directory;
+    private final TableName table;
+    private final boolean hidden;
+    private final AtomicLong numbers = new AtomicLong();
+
+    RunFiles(FileSystem files, Path parent, TableName table) {
+        this(files, parent, table, false);
+    }
+
+    private RunFiles(FileSystem files, Path parent, TableName table, boolean hidden) {
+        this.hidden = hidden;
+        this.files = files;
+        this.directory = parent.resolve(RunDirectories.nameOf(table));
+        this.table = table;
+    }
+
+    FileSystem files() {
+        return files;
+    }
+
+    /** Runs in a directory that other users share. They must not read the keys. */
+    static RunFiles temporary(FileSystem files, Path parent, TableName table) {
+        return new RunFiles(files, parent, table, true);
+    }
+
+    /** Creates a file that {@link #newFile} has named. */
+    WritableFile create(Path path) throws IOException {
+        return hidden ? files.createPrivate(path) : files.create(path);
+    }
+
+    /** A name that no file has. */
+    Path newFile() throws IOException {
+        files.createDirectories(directory);
+        Path path;
+        do {
+            path = directory.resolve(numbers.incrementAndGet() + ".run");
+        } while (files.exists(path));
+        return path;
+    }
+
+    /** Makes a forest the one that the next open finds. Its files must be synced. */
+    void save(RunSet runSet) throws IOException {
+        ByteWriter out = new ByteWriter(4096);
+        out.i32(MAGIC).u8(VERSION).text(table.toString());
+        out.i64(runSet.point().blocks())
+                .bytes(runSet.point().lastHash().toBytes())
+                .i64(runSet.changedAt());
+        out.varint(runSet.runs().size());
+        for (SortedRun run : runSet.runs()) {
+            run.head().encode(out);
+            out.text(run.fileName()).sized(run.memory());
+        }
+        out.i32(RunWriter.checksum(out.array(), 0, out.size()));
+        files.createDirectories(directory);
+        files.syncDirectory(directory);
+        AtomicFileWriter.write(files, directory, NAME, NAME + ".tmp", out.array(), out.size());
+    }
+
+    /**
+     * The saved forest. Null if there is none, or if the ledger does not have its blocks.
+     *
+     * @param blocks the number of blocks that readers see
+     * @param owned whether the last user of a run deletes its file
+     */
+    @Nullable
+    RunSet load(Ledger ledger, long blocks, boolean owned) throws IOException {
+        if (!files.exists(directory.resolve(NAME))) {
+            return null;
+        }
+        List<SortedRun> runs = new ArrayList<>();
+        try {
+            ByteReader in = read();
+            long savedBlocks;
+            Hash lastHash;
+            long changedAt;
+            List<SortedRun.Head> heads = new ArrayList<>();
+            List<String> names = new ArrayList<>();
+            List<byte[]> contents = new ArrayList<>();
+            try {
+                if (in.i32() != MAGIC || in.u8() != VERSION || !in.text().equals(table.toString())) {
+                    throw new RunDamagedException(NAME + " has another version or belongs to another table", null);
+                }
+                savedBlocks = in.i64();
+                lastHash = Hash.of(in.bytes(Hash.LENGTH));
+                changedAt = in.i64();
+                for (long left = in.varint(); left > 0; left--) {
+                    heads.add(SortedRun.Head.decode(in));
+                    names.add(in.text());
+                    contents.add(in.sized());
+                }
+            } catch (CorruptionException e) {
+                throw new RunDamagedException(NAME + " is damaged: " + e.reason(), e);
+            }
+            LedgerPoint point = savedBlocks > blocks ? null : ledger.pointAt(savedBlocks);
+            if (point == null || !point.lastHash().equals(lastHash)) {
+                return null;
+            }
+            for (int i = 0; i < heads.size(); i++) {
+                runs.add(
+                        names.get(i).isEmpty()
+                                ? SortedRun.inMemory(heads.get(i), contents.get(i))
+                                : open(heads.get(i), names.get(i)));
+            }
+            RunSet runSet = new RunSet(List.copyOf(runs), point, changedAt);
+            if (owned) {
+                runs.clear();
+                return runSet;
+            }
+            return runSet.retain();
+        } finally {
+            runs.forEach(SortedRun::keep);
+            runs.forEach(SortedRun::release);
+        }
+    }
+
+    private SortedRun open(SortedRun.Head head, String name) throws IOException {
+        try {
+            return SortedRun.inFile(head, files, directory.resolve(name));
+        } catch (NoSuchFileException e) {
+            throw new RunDamagedException(name + " is missing", e);
+        }
+    }
+
+    private ByteReader read() throws IOException {
+        try (ReadableFile file = files.openForReading(directory.resolve(NAME))) {
+            byte[] bytes = new byte[(int) Math.min(file.size(), LENGTH_MAX)];
+            int checked = file.read(0, bytes, 0, bytes.length) - Integer.BYTES;
+            if (checked < 0 || ByteBuffer.wrap(bytes).getInt(checked) != RunWriter.checksum(bytes, 0, checked)) {
+                throw new RunDamagedException("the checksum of " + NAME + " is wrong", null);
+            }
+            return new ByteReader(NAME, 0, bytes, 0, checked);
+        }
+    }
+
+    /** Deletes the files that the saved forest does not name. Without a forest it deletes the directory. */
+    void deleteAllBut(@Nullable RunSet saved) throws IOException {
+        if (saved == null) {
+            RunDirectories.delete(files, directory);
+            return;
+        }
+        for (String name : files.list(directory)) {
+            if (!name.equals(NAME)
+                    && saved.runs().stream().noneMatch(run -> run.fileName().equals(name))) {
+                files.delete(directory.resolve(name));
+            }
+        }
+    }
+
+    /** Makes the next open build the runs again. */
+    void forget() throws IOException {
+        if (files.exists(directory.resolve(NAME))) {
+            files.delete(directory.resolve(NAME));
+        }
+    }
+}

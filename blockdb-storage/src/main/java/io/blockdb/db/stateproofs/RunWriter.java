@@ -1,0 +1,150 @@
+package io.blockdb.db.stateproofs;
+
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.Hash;
+import io.blockdb.proof.StateSearch.Leaf;
+import io.blockdb.proof.StateTree;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * Turns sorted records into the bytes of a run, in one pass and with little memory. A run is a sequence of frames:
+ *
+ * <pre>
+ *   frame   u16 length of kind and content | u8 kind | content | CRC32C of all these
+ *   kind 0  a {@link RecordGroup}
+ *   kind 1  a fork: for left and right the hash and the offset of the frame (varint), then the separator
+ * </pre>
+ *
+ * <p>A fork follows its two sides, so the last frame is the top.
+ *
+ * <p>Threading: one thread.
+ */
+final class RunWriter {
+    static final int GROUP = 0;
+    static final int FORK = 1;
+
+    /** Bytes of a frame besides its kind and content. */
+    static final int FRAME = 6;
+
+    private static final int BUFFER = 128 << 10;
+
+    private final Sink sink;
+    private final ByteWriter buffer = new ByteWriter(1024);
+    private final List<Leaf> group = new ArrayList<>(RecordGroup.SIZE);
+
+    /** One subtree for each bit of the number of groups, the smallest first. */
+    private final Deque<Subtree> subtrees = new ArrayDeque<>();
+
+    private byte[] last = {};
+    private byte[] beforeGroup = {};
+    private long flushed;
+    private long records;
+    private long groups;
+    private long sum;
+
+    /** Takes the bytes in order. */
+    @FunctionalInterface
+    interface Sink {
+        void write(long offset, byte[] bytes, int length) throws IOException;
+    }
+
+    /** @param separator between the records before this subtree and its own */
+    private record Subtree(byte[] hash, long offset, byte[] separator) {}
+
+    RunWriter(Sink sink) {
+        this.sink = sink;
+    }
+
+    void add(Leaf record) throws IOException {
+        if (Arrays.compareUnsigned(last, record.position()) >= 0) {
+            throw new RunDamagedException("the records of a run are out of order", null);
+        }
+        last = record.position();
+        records++;
+        group.add(record);
+        if (group.size() == RecordGroup.SIZE) {
+            endGroup();
+        }
+    }
+
+    private void endGroup() throws IOException {
+        RecordGroup full = new RecordGroup(group);
+        int start = begin(GROUP);
+        full.encode(buffer);
+        byte[] separator = StateTree.separator(beforeGroup, group.get(0).position());
+        subtrees.push(new Subtree(full.tree().hash(), end(start), separator));
+        sum += full.sum();
+        beforeGroup = last;
+        group.clear();
+        for (long count = ++groups; count % 2 == 0; count /= 2) {
+            join();
+        }
+        if (buffer.size() >= BUFFER) {
+            flush();
+        }
+    }
+
+    private void join() {
+        Subtree right = subtrees.pop();
+        Subtree left = subtrees.pop();
+        int start = begin(FORK);
+        buffer.bytes(left.hash)
+                .varint(left.offset)
+                .bytes(right.hash)
+                .varint(right.offset)
+                .bytes(right.separator);
+        subtrees.push(
+                new Subtree(StateTree.nodeHash(left.hash, right.hash, right.separator), end(start), left.separator));
+    }
+
+    private int begin(int kind) {
+        int start = buffer.size();
+        buffer.u16(0).u8(kind);
+        return start;
+    }
+
+    /** Completes a frame, and returns its offset in the run. */
+    private long end(int start) {
+        int length = buffer.size() - start - Short.BYTES;
+        buffer.array()[start] = (byte) (length >> 8);
+        buffer.array()[start + 1] = (byte) length;
+        buffer.i32(checksum(buffer.array(), start, buffer.size() - start));
+        return flushed + start;
+    }
+
+    static int checksum(byte[] bytes, int offset, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, offset, length);
+        return (int) crc.getValue();
+    }
+
+    private void flush() throws IOException {
+        sink.write(flushed, buffer.array(), buffer.size());
+        flushed += buffer.size();
+        buffer.clear();
+    }
+
+    /**
+     * Writes the rest. There must be at least one record.
+     *
+     * @param first the number of the run's first entry in its table
+     */
+    SortedRun.Head finish(long first) throws IOException {
+        if (!group.isEmpty()) {
+            endGroup();
+        }
+        while (subtrees.size() > 1) {
+            join();
+        }
+        flush();
+        Subtree top = subtrees.pop();
+        return new SortedRun.Head(
+                new StateTree.Span(first, first + records), Hash.of(top.hash), sum, top.offset, flushed);
+    }
+}

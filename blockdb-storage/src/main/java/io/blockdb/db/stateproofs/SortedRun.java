@@ -1,0 +1,136 @@
+package io.blockdb.db.stateproofs;
+
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.ReadableFile;
+import io.blockdb.proof.StateTree.Span;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The bytes of a run, in memory or in a file. They never change. A run counts its users, and the last one deletes its
+ * file.
+ *
+ * <p>Threading: any thread.
+ */
+final class SortedRun {
+    private static final Logger LOG = LoggerFactory.getLogger(SortedRun.class);
+
+    private final Head head;
+    private final byte[] memory;
+    private final @Nullable BackingFile stored;
+    private final AtomicInteger users = new AtomicInteger(1);
+    private volatile boolean kept;
+
+    /**
+     * What is known of a run without reading it.
+     *
+     * @param sum of {@link RecordGroup#summand} over its records
+     * @param top offset of its last frame
+     * @param bytes its length
+     */
+    record Head(Span span, Hash hash, long sum, long top, long bytes) {
+        void encode(ByteWriter out) {
+            out.i64(span.first())
+                    .i64(span.end())
+                    .bytes(hash.toBytes())
+                    .i64(sum)
+                    .i64(top)
+                    .i64(bytes);
+        }
+
+        static Head decode(ByteReader in) throws CorruptionException {
+            return new Head(new Span(in.i64(), in.i64()), Hash.of(in.bytes(Hash.LENGTH)), in.i64(), in.i64(), in.i64());
+        }
+    }
+
+    private record BackingFile(FileSystem files, Path path, ReadableFile file) {}
+
+    private SortedRun(Head head, byte[] memory, @Nullable BackingFile stored) {
+        this.head = head;
+        this.memory = memory;
+        this.stored = stored;
+    }
+
+    /** A run with one user. */
+    static SortedRun inMemory(Head head, byte[] bytes) {
+        return new SortedRun(head, bytes, null);
+    }
+
+    /** A run with one user. */
+    static SortedRun inFile(Head head, FileSystem files, Path path) throws IOException {
+        return new SortedRun(head, new byte[0], new BackingFile(files, path, files.openForReading(path)));
+    }
+
+    Head head() {
+        return head;
+    }
+
+    Span span() {
+        return head.span();
+    }
+
+    /** Its bytes if it has no file. */
+    byte[] memory() {
+        return memory;
+    }
+
+    /** The name of its file; empty if it has none. */
+    String fileName() {
+        return stored == null ? "" : String.valueOf(stored.path.getFileName());
+    }
+
+    /** Reads as much as fits into the target or as the run has, and returns the number of bytes. */
+    int read(long offset, byte[] target) throws IOException {
+        int length = (int) Math.min(target.length, head.bytes() - offset);
+        if (offset < 0 || length <= 0) {
+            return 0;
+        }
+        if (stored != null) {
+            return stored.file.read(offset, target, 0, length);
+        }
+        System.arraycopy(memory, (int) offset, target, 0, length);
+        return length;
+    }
+
+    /** Whether its file is longer or shorter than the run. */
+    boolean hasWrongLength() throws IOException {
+        return stored != null && stored.file.size() != head.bytes();
+    }
+
+    /** Adds a user. The caller must be one, or hold the lock of one. */
+    SortedRun retain() {
+        users.incrementAndGet();
+        return this;
+    }
+
+    /** Lets the file outlive the last user. */
+    void keep() {
+        kept = true;
+    }
+
+    void release() {
+        if (users.decrementAndGet() == 0 && stored != null) {
+            try {
+                stored.file.close();
+                if (!kept) {
+                    stored.files.delete(stored.path);
+                }
+            } catch (IOException e) {
+                LOG.debug("{} is left for the next open to delete: {}", stored.path, e.toString());
+            }
+        }
+    }
+
+    @Override
+    public String toString() {
+        return stored == null ? "the run of entries " + span().first() + " to " + (span().end() - 1) : fileName();
+    }
+}

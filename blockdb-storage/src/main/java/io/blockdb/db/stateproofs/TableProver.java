@@ -1,0 +1,405 @@
+package io.blockdb.db.stateproofs;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.CannotSignException;
+import io.blockdb.db.CheckpointPendingException;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Options;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.Revision;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.ShardsTable;
+import io.blockdb.db.rules.StateTable;
+import io.blockdb.db.signing.SigningService;
+import io.blockdb.db.signing.SystemTableWriter;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.ReadView;
+import io.blockdb.io.Environment;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.StateConfirmation;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateRoot;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One proved table: writes its roots, confirms them, and answers questions. A root is written only for a table that has
+ * changed, and at most once in {@link Options#rootPauseMillis}. So asking does not make an idle ledger grow.
+ *
+ * <p>Threading: any thread. One at a time builds; proofs from the last confirmation do not wait for it.
+ */
+final class TableProver {
+    private static final Logger LOG = LoggerFactory.getLogger(TableProver.class);
+
+    /** The leader writes a root after this many entries of the ledger. */
+    private static final long ROOT_ENTRIES = 100_000;
+
+    /** If the runs lack more entries, a request does not wait for them. */
+    private static final long WAITED_ENTRIES_MAX = 500_000;
+
+    private static final long PATIENCE_SECONDS = 10;
+
+    /** How often a request looks for a root that is new enough. Another member's may come before its own. */
+    private static final int ATTEMPTS = 8;
+
+    private final LedgerState state;
+    private final TableName table;
+    private final SigningService signing;
+    private final SystemTableWriter writes;
+    private final Environment.Clock clock;
+    private final long intervalNanos;
+    private final long pauseNanos;
+    private final RunMerger merger;
+    private final ReentrantLock lock = new ReentrantLock(true);
+
+    // Guarded by the lock.
+    private final TableRuns runs;
+    private final StateRootChecker roots;
+    private long rootSeenAt;
+    private boolean rootSeen;
+    private boolean followed;
+
+    /** The last confirmation. It is a user of its runs. Guarded by this object. */
+    private @Nullable PageProver served;
+
+    /** Whether a request was sent away because the runs were far behind. */
+    private volatile boolean wanted;
+
+    @FunctionalInterface
+    private interface Work<T extends @Nullable Object> {
+        T run() throws IOException;
+    }
+
+    TableProver(
+            LedgerState state,
+            RunFiles files,
+            TableEntryReader entries,
+            SigningService signing,
+            SystemTableWriter writes,
+            Options options) {
+        this.state = state;
+        this.table = entries.table();
+        this.signing = signing;
+        this.writes = writes;
+        this.clock = options.environment().clock();
+        this.intervalNanos = TimeUnit.MILLISECONDS.toNanos(options.checkpointIntervalMillis());
+        this.pauseNanos = TimeUnit.MILLISECONDS.toNanos(options.rootPauseMillis());
+        this.merger = entries.merges();
+        this.runs = new TableRuns(state, files, entries);
+        this.roots = new StateRootChecker(state, table, runs);
+        this.rootSeenAt = clock.nanos();
+    }
+
+    static RefusedException notProved(TableName table) {
+        return new RefusedException(
+                RefusedException.Reason.TABLE_CONFLICT,
+                List.of(),
+                "table '" + table + "' is not proved; an admin switches that on with 'table alter " + table
+                        + " --proved'");
+    }
+
+    /** Does work under the lock, which the caller has taken. Damaged runs are built again later. */
+    private <T extends @Nullable Object> T unlockAfter(Work<T> work) throws IOException {
+        try {
+            merger.checkRunning();
+            return work.run();
+        } catch (RunDamagedException e) {
+            reset(e);
+            throw e;
+        } catch (CancellationException e) {
+            throw new CheckpointPendingException(String.valueOf(e.getMessage()));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private <T extends @Nullable Object> T locked(Work<T> work) throws IOException {
+        lock.lock();
+        return unlockAfter(work);
+    }
+
+    /** As {@link #locked}, for a request, which must not wait for long. */
+    private <T extends @Nullable Object> T soon(Work<T> work) throws IOException {
+        try {
+            if (!lock.tryLock() && !lock.tryLock(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+                throw pending();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw pending();
+        }
+        return unlockAfter(() -> {
+            if (state.entries() - runs.tip().point().entries() > WAITED_ENTRIES_MAX) {
+                throw pending();
+            }
+            return work.run();
+        });
+    }
+
+    private CheckpointPendingException pending() {
+        wanted = true;
+        return new CheckpointPendingException("the proofs of table '" + table + "' are being prepared: "
+                + runs.reached() + " of the ledger's " + state.entries() + " entries are read. Try again later.");
+    }
+
+    private void reset(RunDamagedException damage) throws IOException {
+        LOG.warn("the runs of proved table '{}' are built again: {}", table, damage.getMessage());
+        serve(null);
+        roots.clear();
+        runs.reset();
+    }
+
+    // ---- Roots
+
+    private Revision entry() throws IOException {
+        Revision entry = StateRootChecker.entryOf(state, table);
+        if (entry == null || !StateRootChecker.parse(entry).proved()) {
+            throw notProved(table);
+        }
+        return entry;
+    }
+
+    /** Checks the new roots, and returns the table's newest entry in {@code _state}. */
+    private Revision follow() throws IOException {
+        Revision entry = entry();
+        if (roots.follow(entry)) {
+            serve(null);
+            rootSeenAt = clock.nanos();
+            rootSeen = followed; // A root that was there at the open may be old.
+        }
+        followed = true;
+        return entry;
+    }
+
+    /** Whether the newest true root is the table's state after this many blocks. */
+    private boolean isCurrent(long blocks) throws IOException {
+        return roots.validFor(roots.newestSequence(), blocks) >= blocks;
+    }
+
+    private long nanosUntilNextRoot() {
+        return rootSeen ? Math.min(pauseNanos, rootSeenAt + pauseNanos - clock.nanos()) : 0;
+    }
+
+    /** Writes the present root, unless another member writes one first. */
+    private void writeRoot(Revision entry) throws IOException {
+        RunSet runSet = runs.reach(state.published().blocks());
+        StateRoot previous = StateRootChecker.parse(entry).root();
+        if (previous != null && previous.entries() >= runSet.entries()) {
+            String problem = roots.problem();
+            if (problem != null) {
+                throw new CannotSignException(problem);
+            }
+            return;
+        }
+        byte[] layout = new ReadView(state, state.entries(), 0, null).get(SystemTables.SHARDS, ShardsTable.key());
+        StateTable.Place place = StateTable.Place.of(layout, state.ledgerId());
+        StateRoot root =
+                new StateRoot(runSet.point().blocks(), runSet.entries(), place.shard(), place.shards(), runSet.root());
+        try {
+            writes.commit(List.of(new Operation.AddRoot(table, root)));
+        } catch (RefusedException e) {
+            LOG.debug("a root or a switch of table '{}' came first: {}", table, e.getMessage());
+        }
+        Revision unused = follow();
+    }
+
+    /** Reads a part of the ledger if the runs are far behind and no root is checked yet. Returns whether it did. */
+    private boolean catchUp() throws IOException {
+        StateRoot root = StateRootChecker.parse(entry()).root();
+        long blocks = root == null ? state.published().blocks() : root.blocks();
+        RunSet tip = runs.tip();
+        boolean behind = roots.newestSequence() < 0
+                && tip.point().blocks() < blocks
+                && state.entries() - tip.point().entries() > ROOT_ENTRIES;
+        if (behind) {
+            runs.step(blocks);
+        }
+        return behind;
+    }
+
+    /**
+     * Does the background work, and returns whether there is more at once.
+     *
+     * @param leads whether this database writes the roots that nobody asks for
+     */
+    boolean maintain(boolean leads) throws IOException {
+        return locked(() -> {
+            if (catchUp()) {
+                return true;
+            }
+            Revision entry = follow();
+            boolean current = isCurrent(state.published().blocks());
+            boolean due = StateRootChecker.parse(entry).root() == null
+                    || state.entries() - entry.sequence() >= ROOT_ENTRIES
+                    || (intervalNanos > 0 && clock.nanos() - rootSeenAt >= intervalNanos);
+            if (!current && (wanted || (leads && due)) && nanosUntilNextRoot() <= 0) {
+                writeRoot(entry);
+                current = true;
+            }
+            wanted &= !current;
+            return false;
+        });
+    }
+
+    /** Does a part of the work for a root that covers this many blocks. Returns whether there is more. */
+    boolean build(long blocks) throws IOException {
+        return locked(() -> {
+            if (catchUp()) {
+                return true;
+            }
+            Revision entry = follow();
+            if (isCurrent(blocks)) {
+                return false;
+            }
+            if (runs.tip().point().blocks() < blocks) {
+                runs.step(blocks);
+                return true;
+            }
+            writeRoot(entry);
+            return false;
+        });
+    }
+
+    /** As {@link TableRuns#reached}. */
+    long reached() {
+        return runs.reached();
+    }
+
+    // ---- Proofs
+
+    /** @param needed the proof must confirm at least this many blocks */
+    StateProof prove(StateQuestion question, int limit, long needed, Runnable beforeReading) throws IOException {
+        PageProver prover = confirmed(needed);
+        try {
+            beforeReading.run();
+            return prover.prove(question, limit, signing.entries());
+        } catch (RunDamagedException e) {
+            return locked(() -> {
+                if (!isServed(prover)) {
+                    throw pending(); // Somebody else has met the damage, or a merge will.
+                }
+                throw e;
+            });
+        } finally {
+            prover.forest().release();
+        }
+    }
+
+    private synchronized boolean isServed(PageProver prover) {
+        return prover.equals(served);
+    }
+
+    /** The last confirmation if it is new enough. The caller releases its runs. */
+    private synchronized @Nullable PageProver served(long needed) {
+        if (served == null || served.blocks() < needed) {
+            return null;
+        }
+        RunSet unused = served.forest().retain();
+        return served;
+    }
+
+    private synchronized void serve(@Nullable PageProver next) {
+        if (served != null) {
+            served.forest().release();
+        }
+        served = next;
+    }
+
+    /** What an attempt to confirm gives: a confirmation, or how long to wait after a root. */
+    private record Attempt(@Nullable PageProver prover, long sequence, long pauseNanos) {}
+
+    private PageProver confirmed(long needed) throws IOException {
+        Attempt attempt = new Attempt(served(needed), -1, 0);
+        for (int i = 0; attempt.prover == null; i++) {
+            if (i == ATTEMPTS) {
+                throw pending();
+            }
+            if (attempt.pauseNanos > 0) {
+                new CompletableFuture<Boolean>()
+                        .completeOnTimeout(true, attempt.pauseNanos, TimeUnit.NANOSECONDS)
+                        .join();
+            }
+            long waitedAfter = attempt.sequence;
+            attempt = soon(() -> attempt(needed, waitedAfter));
+        }
+        return attempt.prover;
+    }
+
+    /** @param waitedAfter sequence of the root after which the caller has already paused */
+    private Attempt attempt(long needed, long waitedAfter) throws IOException {
+        Revision entry = follow();
+        if (!isCurrent(needed)) {
+            long pause = entry.sequence() == waitedAfter ? 0 : nanosUntilNextRoot();
+            if (pause > 0) {
+                return new Attempt(null, entry.sequence(), pause);
+            }
+            writeRoot(entry);
+            if (!isCurrent(needed)) {
+                return new Attempt(null, -1, 0);
+            }
+        }
+        PageProver known = served(needed);
+        if (known == null) {
+            long sequence = roots.newestSequence();
+            long blocks = state.published().blocks();
+            StateConfirmation confirmation = new StateConfirmation(sequence, roots.validFor(sequence, blocks));
+            Checkpoint signed = signing.confirm(confirmation, blocks);
+            known = new PageProver(
+                    roots.newestRuns(), signing.receipt(sequence, signed), signed, confirmation.blocks());
+            RunSet unused = known.forest().retain().retain(); // for the caller and for later ones
+            serve(known);
+        }
+        return new Attempt(known, -1, 0);
+    }
+
+    /**
+     * Checks what another member confirms.
+     *
+     * @throws CannotSignException unless this database has computed the same root, and the table has not changed
+     */
+    void requireTrue(StateConfirmation confirmation) throws IOException {
+        long valid = soon(() -> {
+            Revision unused = follow();
+            return roots.validFor(confirmation.sequence(), confirmation.blocks());
+        });
+        if (valid < confirmation.blocks()) {
+            String problem = roots.problem();
+            throw new CannotSignException("the root at sequence " + confirmation.sequence() + " is not confirmed: "
+                    + (valid >= 0
+                            ? "table '" + table + "' has changed in block " + valid
+                            : problem != null ? problem : "this member has not computed it"));
+        }
+    }
+
+    /** As {@link StateRootChecker#problem}. */
+    @Nullable
+    String problem() {
+        return roots.problem();
+    }
+
+    /** Makes the work that is under way end soon. */
+    void stop() {
+        merger.stop();
+    }
+
+    /** As {@link TableRuns#close}. */
+    void close(boolean keep) throws IOException {
+        stop();
+        lock.lock();
+        try {
+            runs.close(keep);
+        } finally {
+            serve(null);
+            roots.clear();
+            lock.unlock();
+        }
+    }
+}

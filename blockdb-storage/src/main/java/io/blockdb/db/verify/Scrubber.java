@@ -1,0 +1,133 @@
+package io.blockdb.db.verify;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.db.Options;
+import io.blockdb.db.Scrub;
+import io.blockdb.db.VerifyReport;
+import io.blockdb.db.VerifyScope;
+import io.blockdb.db.duty.Duties;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.index.OpenLedger;
+import io.blockdb.io.Environment;
+import java.io.IOException;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Verifies an open database continuously in the background, at a low speed. This finds damage on the disk while there
+ * may still be a good copy. The findings are logged and shown in {@code Stats}.
+ *
+ * <p>Threading: its duty's thread, and another one that checks blocks; {@link #state} from any thread.
+ */
+public final class Scrubber {
+    private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
+
+    /** The least time between the starts of two rounds. A small database need not be read all the time. */
+    private static final Duration INTERVAL = Duration.ofMinutes(15);
+
+    /** The longest single wait. After it, the allowance is checked again. */
+    private static final long WAIT_MILLIS_MAX = 1000;
+
+    private static final int MILLI = 1000;
+    private static final double NANOS_PER_SECOND = 1e9;
+
+    private final DataDirectory directory;
+    private final Options options;
+    private final Environment environment;
+    private final OpenLedger open;
+    private final Duty duty;
+
+    private volatile long bytesLeft;
+    private volatile Scrub state = Scrub.NONE;
+
+    /** Number of bytes that may be read before the next wait. Negative if too much was read. */
+    @GuardedBy("this")
+    private double allowance;
+
+    /** When {@link #allowance} was last updated. */
+    @GuardedBy("this")
+    private long reckonedAt;
+
+    public Scrubber(DataDirectory directory, Options options, OpenLedger open, Duties duties) {
+        this.directory = directory;
+        this.options = options;
+        this.environment = options.environment();
+        this.open = open;
+        this.duty = duties.add(new Duty("scrub", "verifying in the background", this::round)
+                .retryAfter(Duration.ofMinutes(1), INTERVAL)
+                .stuckAfter(Duration.ofHours(1))
+                .behind("bytes", () -> bytesLeft));
+    }
+
+    /** Begins the first round, unless the options turn scrubbing off. */
+    public void start() {
+        if (options.scrubBytesPerSecond() > 0 && !options.readOnly()) {
+            duty.start();
+            duty.wake();
+        }
+    }
+
+    public Scrub state() {
+        return state;
+    }
+
+    /** Verifies everything once. */
+    private StepResult round() throws IOException {
+        long begun = nanos();
+        synchronized (this) {
+            reckonedAt = begun;
+            allowance = 0;
+        }
+        try {
+            VerifyReport report = new Verifier(
+                            directory,
+                            options,
+                            open.ledger(),
+                            open,
+                            (closed, how) -> open,
+                            VerifyScope.ALL,
+                            (done, total, blocks) -> bytesLeft = Math.max(0, total - done),
+                            this::nanos)
+                    .inBackground(this::read)
+                    .run();
+            state = new Scrub(state.rounds() + 1, micros(), report.failures(), null);
+            if (!report.valid()) {
+                LOG.error(
+                        "{}: scrubbing found damage in {} places, first {}",
+                        directory.root(),
+                        report.failures().size() + report.failuresOmitted(),
+                        report.failures().get(0));
+            }
+            bytesLeft = 0;
+            return StepResult.DONE.nextIn(INTERVAL.minusNanos(nanos() - begun));
+        } catch (IOException e) {
+            // A read failure is a finding, too. The next round may succeed.
+            state = new Scrub(state.rounds() + 1, micros(), state.failures(), String.valueOf(e.getMessage()));
+            throw e;
+        }
+    }
+
+    private long micros() {
+        return environment.clock().micros();
+    }
+
+    private long nanos() {
+        return environment.clock().nanos();
+    }
+
+    /** Counts the bytes read, and waits if that was too fast. */
+    private synchronized void read(long bytes) {
+        allowance -= bytes;
+        while (allowance < 0) {
+            double seconds = -allowance / options.scrubBytesPerSecond();
+            duty.throttle(Duration.ofMillis(Math.min(WAIT_MILLIS_MAX, Math.max(1, (long) (seconds * MILLI)))));
+            long now = nanos();
+            double earned = (now - reckonedAt) / NANOS_PER_SECOND * options.scrubBytesPerSecond();
+            allowance = Math.min(0, allowance + earned);
+            reckonedAt = now;
+        }
+    }
+}

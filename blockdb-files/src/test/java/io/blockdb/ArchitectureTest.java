@@ -1,26 +1,22 @@
 package io.blockdb;
 
+import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import io.blockdb.testing.ModuleRules;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 
 /** Says which package may import which. */
 class ArchitectureTest extends ModuleRules {
-    private static final List<String> JSON = List.of("com.fasterxml.jackson.core..");
+    private static final String JSON = "com.fasterxml.jackson.core..";
 
     private static final Map<String, List<String>> MAY_USE = Map.of(
-            "input",
-            List.of("base"),
             "text",
             List.of("base", "db", "service"),
             "settings",
             List.of("io", "proof", "signers", "db"),
-            "xlsx",
-            List.of("base", "text", "service"),
-            "rows",
-            List.of("base", "input", "text", "xlsx", "db"),
             "imports",
-            List.of("base", "text", "rows", "db", "service"),
+            List.of("base", "text", "db", "service"),
             "anchors",
             List.of("base", "io", "proof", "bucket"),
             "evidence",
@@ -29,17 +25,11 @@ class ArchitectureTest extends ModuleRules {
     ArchitectureTest() {
         super(
                 MAY_USE,
-                Map.of(
-                        "input",
-                        JSON,
-                        "rows",
-                        JSON,
-                        "imports",
-                        JSON,
-                        "evidence",
-                        JSON,
-                        "xlsx",
-                        List.of("org.apache.commons..", "javax.xml.stream..")),
-                List.of());
+                Map.of("imports", List.of(JSON, "org.apache.commons..", "javax.xml.stream.."), "evidence", List.of(JSON)), List.of("imports.json", "imports.rows", "imports.xlsx"));
+    }
+
+    @Test
+    void thePackagesOfImportFormNoCircle() {
+        SlicesRuleDefinition.slices().matching("io.blockdb.(**)").should().beFreeOfCycles().check(classes);
     }
 }

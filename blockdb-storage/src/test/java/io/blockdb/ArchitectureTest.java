@@ -27,8 +27,8 @@ class ArchitectureTest extends ModuleRules {
             Map.entry("bucket", List.of("io", "tls")),
             Map.entry("memtable", List.of("base")),
             Map.entry("sstable", List.of("base", "io")),
-            Map.entry("thin", List.of("base", "io")),
-            Map.entry("ledger", List.of("base", "io", "proof", "thin")),
+            Map.entry("segments", List.of("base", "io")),
+            Map.entry("ledger", List.of("base", "io", "proof", "segments")),
             Map.entry("manifest", List.of("base", "io")),
             Map.entry("compaction", List.of("base", "io", "sstable", "manifest")),
             Map.entry("service", List.of("base", "proof", "access", "locks", "ledger", "db")),
@@ -43,28 +43,13 @@ class ArchitectureTest extends ModuleRules {
                             "bucket",
                             "memtable",
                             "sstable",
-                            "thin",
+                            "segments",
                             "ledger",
                             "manifest",
                             "compaction")));
 
     /** The packages in {@code db}: each may use those before it, and the value types of {@code db} itself. */
-    private static final List<String> PARTS_OF_DB = List.of(
-            "duty",
-            "format",
-            "find",
-            "index",
-            "rules",
-            "signing",
-            "audit",
-            "copies",
-            "state",
-            "open",
-            "proved",
-            "search",
-            "diff",
-            "commit",
-            "assembly");
+    private static final List<String> PARTS_OF_DB = List.of("duty", "format", "find", "erasure.overwrite", "index", "rules", "signing", "export", "verify", "copies", "backup", "repair", "restore", "state", "erasure", "stateproofs", "find.execution", "diff", "commit", "open");
 
     /** For each package, the third-party packages that it may use. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
@@ -94,11 +79,11 @@ class ArchitectureTest extends ModuleRules {
         for (int i = 0; i < PARTS_OF_DB.size() - 1; i++) {
             noClasses()
                     .that()
-                    .resideInAPackage(ours("db." + PARTS_OF_DB.get(i)))
+                    .resideInAPackage("io.blockdb.db." + PARTS_OF_DB.get(i))
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(PARTS_OF_DB.subList(i + 1, PARTS_OF_DB.size()).stream()
-                            .map(name -> ours("db." + name))
+                            .map(name -> "io.blockdb.db." + name)
                             .toArray(String[]::new))
                     .check(classes);
         }

@@ -28,11 +28,7 @@ class ArchitectureTest {
     /** The packages, lowest first. Those of one layer do not know one another. */
     private static final List<List<String>> LAYERS = List.of(
             List.of(".output", ".postgres"),
-            List.of(".database"),
-            List.of(".remote"),
-            List.of(".frame"),
-            List.of(".proofs", ".follow"),
-            List.of(".entries", ".tables", ".data", ".auth", ".backups", ".cluster", ".demo", ".doctor", ".mirror"),
+            List.of(".backend"), List.of(".backend.remote"), List.of(".options"), List.of(".check", ".follow"), List.of(".prove", ".audit", ".verify"), List.of(".trust"), List.of(".entries", ".tables", ".imports", ".export", ".auth", ".backup", ".cluster", ".demo", ".doctor", ".mirror"),
             List.of(""));
 
     @Test
@@ -48,10 +44,8 @@ class ArchitectureTest {
                 "io.blockdb.bucket",
                 "io.blockdb.tls",
                 "io.blockdb.signers",
-                "io.blockdb.input",
                 "io.blockdb.text",
-                "io.blockdb.rows",
-                "io.blockdb.imports",
+                "io.blockdb.imports..",
                 "io.blockdb.access",
                 "io.blockdb.anchors",
                 "io.blockdb.evidence",

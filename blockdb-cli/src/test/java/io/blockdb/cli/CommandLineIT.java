@@ -242,7 +242,7 @@ final class CommandLineIT {
                 " io.blockdb.cli.mirror.",
                 " io.blockdb.cli.entries.ScanCommand",
                 " io.blockdb.cli.options.RemoteDatabaseProvider",
-                " io.blockdb.cli.remote.",
+                " io.blockdb.cli.backend.remote.",
                 " io.blockdb.client.wire.HttpSocket",
                 " java.util.Formatter ",
                 " java.lang.runtime.ObjectMethods ")) {

@@ -19,31 +19,11 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest {
     private static final Path ROOT = Path.of("src/main/java/io/blockdb");
 
-    /** What each package may use of this module and of Ratis. */
-    private static final Map<String, Set<String>> MAY_USE = Map.of(
-            "raft.calls",
-            Set.of("ratis"),
-            "raft.log",
-            Set.of("ratis"),
-            "raft.health",
-            Set.of(),
-            "raft.placement",
-            Set.of("ratis", "raft.calls"),
-            "raft.ratis",
-            Set.of("ratis", "raft.calls", "raft.log"),
-            "raft.generations",
-            Set.of("ratis", "raft.calls", "raft.log", "raft.ratis"),
-            "raft",
-            Set.of(
-                    "ratis",
-                    "raft.calls",
-                    "raft.generations",
-                    "raft.health",
-                    "raft.log",
-                    "raft.placement",
-                    "raft.ratis"),
-            "shards",
-            Set.of("raft", "raft.calls", "raft.placement"));
+    /** For each part of a replica, the other parts that it may use. Package {@code raft} joins them. */
+    private static final Map<String, List<String>> MAY_USE = Map.ofEntries(Map.entry("clock", List.of()), Map.entry("tls", List.of()), Map.entry("calls", List.of()), Map.entry("log", List.of()), Map.entry("placement", List.of("calls")), Map.entry("ratis", List.of("calls", "log")), Map.entry("recovery", List.of("calls", "log", "ratis")), Map.entry("group", List.of("calls", "clock", "log", "ratis", "recovery", "tls")), Map.entry("upgrade", List.of("calls", "group", "log", "ratis")), Map.entry("catchup", List.of("calls", "group", "log", "recovery")), Map.entry("signing", List.of("calls", "catchup", "group", "log", "recovery")), Map.entry("writes", List.of("calls", "group", "log", "signing", "upgrade")), Map.entry("reads", List.of("calls", "group", "writes")), Map.entry("erasure", List.of("calls", "group", "log", "ratis", "writes")), Map.entry("membership", List.of("calls", "catchup", "group", "log", "recovery", "tls", "upgrade")), Map.entry("health", List.of("calls", "catchup", "clock", "group", "log", "ratis", "writes")));
+
+    /** Shards know nothing of Ratis. */
+    private static final Set<String> FOR_SHARDS = Set.of("raft", "raft.calls", "raft.group", "raft.placement");
 
     private static final Pattern USE =
             Pattern.compile("io\\.blockdb\\.((?:raft|shards)(?:\\.[a-z]+)*)\\.[A-Z*]|org\\.apache\\.ratis\\.");
@@ -76,7 +56,8 @@ class ArchitectureTest {
     void everyPackageHasAPlaceAndAtMost55Classes() throws IOException {
         Map<String, Long> sizes =
                 classes().stream().collect(Collectors.groupingBy(ArchitectureTest::packageOf, Collectors.counting()));
-        assertEquals(MAY_USE.keySet(), sizes.keySet());
+        Stream<String> parts = MAY_USE.keySet().stream().map(part -> "raft." + part);
+        assertEquals(Stream.concat(parts, Stream.of("raft", "shards")).collect(Collectors.toSet()), sizes.keySet());
         sizes.values().removeIf(size -> size <= 55);
         assertEquals(Map.of(), sizes, "packages of more than 55 classes");
     }
@@ -88,12 +69,20 @@ class ArchitectureTest {
             String own = packageOf(file);
             for (Matcher use = USE.matcher(Files.readString(file)); use.find(); ) {
                 String used = use.group(1) == null ? "ratis" : use.group(1);
-                if (!used.equals(own) && !MAY_USE.getOrDefault(own, Set.of()).contains(used)) {
+                if (!used.equals(own) && !mayUse(own, used)) {
                     forbidden.add(file + " uses " + used);
                 }
             }
         }
         assertEquals(List.of(), forbidden);
+    }
+
+    private static boolean mayUse(String own, String used) {
+        return switch (own) {
+            case "shards" -> FOR_SHARDS.contains(used);
+            case "raft" -> !used.equals("shards");
+            default -> used.equals("ratis") || MAY_USE.get(own.replace("raft.", "")).contains(used.replace("raft.", ""));
+        };
     }
 
     @Test

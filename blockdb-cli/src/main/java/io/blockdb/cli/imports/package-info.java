@@ -1,4 +1,4 @@
-/** The commands {@code import}, {@code export} and {@code batch}. */
+/** The commands {@code import} and {@code batch}. */
 @NullMarked
 package io.blockdb.cli.imports;
 

@@ -1,4 +1,4 @@
-/** Judges the clock and the disk of a member. */
+/** Notices failed disks, connections, clocks and leaders, and repairs what it can. */
 @NullMarked
 package io.blockdb.raft.health;
 

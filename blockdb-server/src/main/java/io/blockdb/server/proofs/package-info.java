@@ -1,7 +1,4 @@
-/**
- * What is asked of whole ledgers: proofs, blocks, reports, erasures, backups and members. Each method checks the rights of
- * its caller, and works for one ledger and for shards.
- */
+/** Makes proofs for all faces. Each method checks the rights of its caller, and works with shards. */
 @NullMarked
 package io.blockdb.server.proofs;
 

@@ -1,9 +1,8 @@
 /**
- * Backup, restore, repair and the export of proofs.
+ * Writes and checks backups.
  *
- * <p>{@code Backup}, {@code BackupRestore} and {@code DatabaseRepair} work with directories, and {@code CutBackup} and
- * {@code CutRestore} with all shards. {@code BucketWriter}, {@code BucketAudit} and {@code BucketRestore} make, check
- * and restore the continuous backup, and {@code BucketMaintenance} packs and repairs it.
+ * <p>{@code Backup} copies one ledger into a directory, and {@code CutBackup} all shards. {@code BucketWriter} writes
+ * the continuous backup, {@code BucketMaintainer} packs and repairs it, and {@code BucketAudit} checks it.
  *
  * <p>Not API: it may change without notice. Programs use {@code io.blockdb.db}.
  */

@@ -1,5 +1,5 @@
 /**
- * Fields of JSON values: reads, compares and orders them, as pure functions.
+ * The language of {@code find} and of the rules of tables: fields of JSON values, conditions, orders and sums.
  *
  * <p>Not API: it may change without notice. Programs use {@code io.blockdb.db}.
  */

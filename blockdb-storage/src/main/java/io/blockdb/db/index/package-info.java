@@ -1,8 +1,7 @@
 /**
- * The index: memtables and SSTables behind one interface. Flushing, compaction and erasure run in the background.
+ * The index: memtables and SSTables behind one interface. Flushing and compaction run in the background.
  *
- * <p>{@code LsmIndex} has all keys, and a {@code FieldIndex} the fields of a declared index. {@code ErasureQueue} and
- * {@code ErasureExecutor} overwrite erased values.
+ * <p>{@code LsmIndex} has all keys, and a {@code FieldIndex} the fields of a declared index.
  *
  * <p>Not API: it may change without notice. Programs use {@code io.blockdb.db}.
  */

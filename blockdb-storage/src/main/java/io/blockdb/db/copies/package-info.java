@@ -1,0 +1,8 @@
+/**
+ * The types through which a server runs the continuous backup of {@code db.backup}. The released API names them, so
+ * they stay here.
+ */
+@NullMarked
+package io.blockdb.db.copies;
+
+import org.jspecify.annotations.NullMarked;

@@ -22,7 +22,7 @@
     <module>tools/testing</module>
     <module>blockdb-proof</module>
     <module>blockdb-storage</module>
-    <module>blockdb-files</module>
+    <module>blockdb-formats</module>
     <module>blockdb-raft</module>
     <module>blockdb-server</module>
     <module>blockdb-client</module>
@@ -120,7 +120,7 @@
       </dependency>
       <dependency>
         <groupId>io.blockdb</groupId>
-        <artifactId>blockdb-files</artifactId>
+        <artifactId>blockdb-formats</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -26,7 +26,7 @@
     </dependency>
     <dependency>
       <groupId>io.blockdb</groupId>
-      <artifactId>blockdb-files</artifactId>
+      <artifactId>blockdb-formats</artifactId>
     </dependency>
     <!-- For checking against remembered checkpoints, and for JSON and events. The HTTP client in it is not used, because it takes long to load. -->
     <dependency>

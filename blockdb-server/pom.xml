@@ -46,7 +46,7 @@
     </dependency>
     <dependency>
       <groupId>io.blockdb</groupId>
-      <artifactId>blockdb-files</artifactId>
+      <artifactId>blockdb-formats</artifactId>
       <exclusions>
         <exclusion>
           <groupId>org.jspecify</groupId>

@@ -8,9 +8,9 @@
     <version>0.2.0</version>
   </parent>
 
-  <artifactId>blockdb-files</artifactId>
-  <name>BlockDB files</name>
-  <description>The files that people bring and take away: imports, evidence files, and the records of anchors.</description>
+  <artifactId>blockdb-formats</artifactId>
+  <name>BlockDB formats</name>
+  <description>The formats that people bring and take away: imports, evidence files, the records of anchors, and settings.</description>
 
   <dependencies>
     <dependency>

@@ -72,24 +72,24 @@
     <grpc.version>1.85.1</grpc.version>
     <h2-mvstore.version>2.4.240</h2-mvstore.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.0</jackson.version>
     <!-- The oldest one that the libraries work with, that of Spring Boot 3.2. -->
     <jackson.oldest.version>2.15.4</jackson.oldest.version>
-    <javalin.version>7.2.3</javalin.version>
+    <javalin.version>7.3.0</javalin.version>
     <jedis.version>8.0.2</jedis.version>
     <jetty.version>12.1.15</jetty.version>
-    <jline.version>4.5.0</jline.version>
+    <jline.version>4.6.0</jline.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <lit-html.version>3.3.2</lit-html.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
-    <logback.version>1.6.6</logback.version>
-    <lz4.version>1.13.0</lz4.version>
+    <logback.version>1.6.8</logback.version>
+    <lz4.version>1.14.1</lz4.version>
     <commons-compress.version>1.28.0</commons-compress.version>
-    <commons-io.version>2.20.0</commons-io.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <commons-io.version>2.22.0</commons-io.version>
+    <micrometer.version>1.17.3</micrometer.version>
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>

@@ -25,11 +25,20 @@ class ArchitectureTest extends ModuleRules {
     ArchitectureTest() {
         super(
                 MAY_USE,
-                Map.of("imports", List.of(JSON, "org.apache.commons..", "javax.xml.stream.."), "evidence", List.of(JSON)), List.of("imports.json", "imports.rows", "imports.xlsx"));
+                Map.of(
+                        "imports",
+                        List.of(JSON, "org.apache.commons..", "javax.xml.stream.."),
+                        "evidence",
+                        List.of(JSON)),
+                List.of("imports.json", "imports.rows", "imports.xlsx"));
     }
 
     @Test
     void thePackagesOfImportFormNoCircle() {
-        SlicesRuleDefinition.slices().matching("io.blockdb.(**)").should().beFreeOfCycles().check(classes);
+        SlicesRuleDefinition.slices()
+                .matching("io.blockdb.(**)")
+                .should()
+                .beFreeOfCycles()
+                .check(classes);
     }
 }

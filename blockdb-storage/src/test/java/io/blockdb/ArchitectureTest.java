@@ -49,7 +49,27 @@ class ArchitectureTest extends ModuleRules {
                             "compaction")));
 
     /** The packages in {@code db}: each may use those before it, and the value types of {@code db} itself. */
-    private static final List<String> PARTS_OF_DB = List.of("duty", "format", "find", "erasure.overwrite", "index", "rules", "signing", "export", "verify", "copies", "backup", "repair", "restore", "state", "erasure", "stateproofs", "find.execution", "diff", "commit", "open");
+    private static final List<String> PARTS_OF_DB = List.of(
+            "duty",
+            "format",
+            "find",
+            "erasure.overwrite",
+            "index",
+            "rules",
+            "signing",
+            "export",
+            "verify",
+            "copies",
+            "backup",
+            "repair",
+            "restore",
+            "state",
+            "erasure",
+            "stateproofs",
+            "find.execution",
+            "diff",
+            "commit",
+            "open");
 
     /** For each package, the third-party packages that it may use. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(

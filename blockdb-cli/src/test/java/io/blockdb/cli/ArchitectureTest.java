@@ -28,7 +28,23 @@ class ArchitectureTest {
     /** The packages, lowest first. Those of one layer do not know one another. */
     private static final List<List<String>> LAYERS = List.of(
             List.of(".output", ".postgres"),
-            List.of(".backend"), List.of(".backend.remote"), List.of(".options"), List.of(".check", ".follow"), List.of(".prove", ".audit", ".verify"), List.of(".trust"), List.of(".entries", ".tables", ".imports", ".export", ".auth", ".backup", ".cluster", ".demo", ".doctor", ".mirror"),
+            List.of(".backend"),
+            List.of(".backend.remote"),
+            List.of(".options"),
+            List.of(".check", ".follow"),
+            List.of(".prove", ".audit", ".verify"),
+            List.of(".trust"),
+            List.of(
+                    ".entries",
+                    ".tables",
+                    ".imports",
+                    ".export",
+                    ".auth",
+                    ".backup",
+                    ".cluster",
+                    ".demo",
+                    ".doctor",
+                    ".mirror"),
             List.of(""));
 
     @Test

@@ -382,7 +382,8 @@ final class ExportTest {
             try {
                 for (int round = 0; round < 10; round++) {
                     ByteArrayOutputStream out = new ByteArrayOutputStream();
-                    new Exporter(snapshot, null, KeyRange.all(), ExportRowWriter.of(DataFormat.TSV, out), null).fromIndex();
+                    new Exporter(snapshot, null, KeyRange.all(), ExportRowWriter.of(DataFormat.TSV, out), null)
+                            .fromIndex();
                     List<String> rows =
                             out.toString(StandardCharsets.UTF_8).lines().toList();
                     assertEquals(502, rows.size());

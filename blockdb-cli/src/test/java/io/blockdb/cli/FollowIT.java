@@ -374,19 +374,19 @@ class FollowIT {
         long before = Long.parseLong(query("SELECT count(*) FROM pgbench_history"));
         server.signal("STOP"); // Its background work would slow pgbench down.
         try {
-        postgres.pgbench(
-                "-n",
-                "-s",
-                "10",
-                "-c",
-                "4",
-                "-T",
-                Integer.toString(seconds),
-                "-f",
-                Files.writeString(temp.resolve("script.sql"), script).toString());
-} finally {
-server.signal("CONT");
-}
+            postgres.pgbench(
+                    "-n",
+                    "-s",
+                    "10",
+                    "-c",
+                    "4",
+                    "-T",
+                    Integer.toString(seconds),
+                    "-f",
+                    Files.writeString(temp.resolve("script.sql"), script).toString());
+        } finally {
+            server.signal("CONT");
+        }
         long made = Long.parseLong(query("SELECT count(*) FROM pgbench_history")) - before;
         double taken = finish("--once");
         FollowFixture.has("Recorded " + CountFormat.format(4 * made), said());

@@ -104,7 +104,9 @@ final class Ed25519 {
             return verifies(publicKey, message, signed, null);
         }
         if (CHECKS.incrementAndGet() == SLOW_CHECKS) {
-            DaemonThreads.start("blockdb-load-ed25519", () -> bouncyCastle = BouncyCastleVerifier.load(Ed25519.class.getClassLoader()));
+            DaemonThreads.start(
+                    "blockdb-load-ed25519",
+                    () -> bouncyCastle = BouncyCastleVerifier.load(Ed25519.class.getClassLoader()));
         }
         return verifies(publicKey, message, signed, bouncyCastle);
     }

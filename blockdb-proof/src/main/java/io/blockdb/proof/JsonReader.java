@@ -21,8 +21,8 @@ public final class JsonReader {
     private static final int ESCAPED_DIGITS = 4;
 
     /** What the JDK's fast decoder makes of bytes that are not UTF-8. */
-
     private final String text;
+
     private int at;
 
     public JsonReader(String text) {

@@ -12,7 +12,13 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 
 /** What a replica does at each step of its way into a group. */
-record JoiningReplica(RaftMember replica, RaftMember.LedgerInitializer initializer, ClockSkewMonitor clocks, MemberKeys keys, DivergenceDetector divergenceDetector) implements GroupJoiner.Replica {
+record JoiningReplica(
+        RaftMember replica,
+        RaftMember.LedgerInitializer initializer,
+        ClockSkewMonitor clocks,
+        MemberKeys keys,
+        DivergenceDetector divergenceDetector)
+        implements GroupJoiner.Replica {
     @Override
     public Engine ledger() {
         return replica.openDatabase().engine();

@@ -151,8 +151,7 @@ public final class RaftMember implements AutoCloseable {
         try {
             Files.createDirectories(directory);
             JoiningReplica joining = new JoiningReplica(this, initializer, clocks, keys, divergenceDetector);
-            this.joiner =
-                    new GroupJoiner(host, joining, group, channels, peerDirectory, membership, workers);
+            this.joiner = new GroupJoiner(host, joining, group, channels, peerDirectory, membership, workers);
         } catch (IOException | RuntimeException e) {
             BlockDb opened = database;
             try (opened) {

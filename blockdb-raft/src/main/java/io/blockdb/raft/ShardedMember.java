@@ -50,8 +50,7 @@ public final class ShardedMember implements AutoCloseable {
     private final Resources resources;
     private final RaftHost host;
     private final LocalReplicas local;
-    private final ExecutorService workers =
-            Executors.newCachedThreadPool(DaemonThreads.named("blockdb-shards"));
+    private final ExecutorService workers = Executors.newCachedThreadPool(DaemonThreads.named("blockdb-shards"));
     private final Calls calls;
     private final ShardLocator locator;
     private final Duties duties = new Duties();

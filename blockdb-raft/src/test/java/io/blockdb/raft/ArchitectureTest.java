@@ -20,7 +20,23 @@ class ArchitectureTest {
     private static final Path ROOT = Path.of("src/main/java/io/blockdb");
 
     /** For each part of a replica, the other parts that it may use. Package {@code raft} joins them. */
-    private static final Map<String, List<String>> MAY_USE = Map.ofEntries(Map.entry("clock", List.of()), Map.entry("tls", List.of()), Map.entry("calls", List.of()), Map.entry("log", List.of()), Map.entry("placement", List.of("calls")), Map.entry("ratis", List.of("calls", "log")), Map.entry("recovery", List.of("calls", "log", "ratis")), Map.entry("group", List.of("calls", "clock", "log", "ratis", "recovery", "tls")), Map.entry("upgrade", List.of("calls", "group", "log", "ratis")), Map.entry("catchup", List.of("calls", "group", "log", "recovery")), Map.entry("signing", List.of("calls", "catchup", "group", "log", "recovery")), Map.entry("writes", List.of("calls", "group", "log", "signing", "upgrade")), Map.entry("reads", List.of("calls", "group", "writes")), Map.entry("erasure", List.of("calls", "group", "log", "ratis", "writes")), Map.entry("membership", List.of("calls", "catchup", "group", "log", "recovery", "tls", "upgrade")), Map.entry("health", List.of("calls", "catchup", "clock", "group", "log", "ratis", "writes")));
+    private static final Map<String, List<String>> MAY_USE = Map.ofEntries(
+            Map.entry("clock", List.of()),
+            Map.entry("tls", List.of()),
+            Map.entry("calls", List.of()),
+            Map.entry("log", List.of()),
+            Map.entry("placement", List.of("calls")),
+            Map.entry("ratis", List.of("calls", "log")),
+            Map.entry("recovery", List.of("calls", "log", "ratis")),
+            Map.entry("group", List.of("calls", "clock", "log", "ratis", "recovery", "tls")),
+            Map.entry("upgrade", List.of("calls", "group", "log", "ratis")),
+            Map.entry("catchup", List.of("calls", "group", "log", "recovery")),
+            Map.entry("signing", List.of("calls", "catchup", "group", "log", "recovery")),
+            Map.entry("writes", List.of("calls", "group", "log", "signing", "upgrade")),
+            Map.entry("reads", List.of("calls", "group", "writes")),
+            Map.entry("erasure", List.of("calls", "group", "log", "ratis", "writes")),
+            Map.entry("membership", List.of("calls", "catchup", "group", "log", "recovery", "tls", "upgrade")),
+            Map.entry("health", List.of("calls", "catchup", "clock", "group", "log", "ratis", "writes")));
 
     /** Shards know nothing of Ratis. */
     private static final Set<String> FOR_SHARDS = Set.of("raft", "raft.calls", "raft.group", "raft.placement");
@@ -81,7 +97,8 @@ class ArchitectureTest {
         return switch (own) {
             case "shards" -> FOR_SHARDS.contains(used);
             case "raft" -> !used.equals("shards");
-            default -> used.equals("ratis") || MAY_USE.get(own.replace("raft.", "")).contains(used.replace("raft.", ""));
+            default ->
+                used.equals("ratis") || MAY_USE.get(own.replace("raft.", "")).contains(used.replace("raft.", ""));
         };
     }
 

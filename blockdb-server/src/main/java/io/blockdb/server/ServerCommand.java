@@ -217,9 +217,9 @@ final class ServerCommand {
     /** Jetty needs these slow parts of the JDK at the end of the start. Another core prepares them meanwhile. */
     private static void preload() {
         DaemonThreads.start("blockdb-preload", () -> {
-                    var unusedBeans = ManagementFactory.getPlatformMBeanServer();
-                    var unusedLocales = Locale.getAvailableLocales();
-                });
+            var unusedBeans = ManagementFactory.getPlatformMBeanServer();
+            var unusedLocales = Locale.getAvailableLocales();
+        });
     }
 
     /** Done first: a signal without a handler ends the process immediately. */
@@ -231,13 +231,13 @@ final class ServerCommand {
 
     private void stopAtEof() {
         DaemonThreads.start("blockdb-input", () -> {
-                    try {
-                        System.in.transferTo(OutputStream.nullOutputStream());
-                    } catch (IOException e) {
-                        err.println("Warning: standard input cannot be read: " + e.getMessage());
-                    }
-                    stop.complete(null);
-                });
+            try {
+                System.in.transferTo(OutputStream.nullOutputStream());
+            } catch (IOException e) {
+                err.println("Warning: standard input cannot be read: " + e.getMessage());
+            }
+            stop.complete(null);
+        });
     }
 
     /** The first signal stops the server normally, the second ends the process immediately. */

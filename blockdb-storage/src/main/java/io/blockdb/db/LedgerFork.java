@@ -63,7 +63,8 @@ public record LedgerFork(long commonBlocks, long ownEntries) {
 
     /** Records the fork of a shard. */
     public void write(Path dataDirectory, int shard) throws IOException {
-        AtomicOutputFile.writeDurably(file(dataDirectory, shard), (commonBlocks + " " + ownEntries + "\n").getBytes(UTF_8));
+        AtomicOutputFile.writeDurably(
+                file(dataDirectory, shard), (commonBlocks + " " + ownEntries + "\n").getBytes(UTF_8));
     }
 
     /** Deletes the record of a shard. */

@@ -38,7 +38,8 @@ public final class Resources implements AutoCloseable {
             throw new IllegalArgumentException(
                     "memory for memtables and threads must be more than 0, not " + memtableMemory + " and " + threads);
         }
-        ScheduledExecutorService pool = Executors.newScheduledThreadPool(threads, DaemonThreads.numbered("blockdb-maintenance-"));
+        ScheduledExecutorService pool =
+                Executors.newScheduledThreadPool(threads, DaemonThreads.numbered("blockdb-maintenance-"));
         this.shared = new SharedResources(new PageCache(pageCacheSize), new MemtableMemory(memtableMemory), pool);
     }
 

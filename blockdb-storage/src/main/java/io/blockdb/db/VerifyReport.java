@@ -119,8 +119,8 @@ public record VerifyReport(
             if (text != null) {
                 return text.length() <= KEY_SHOWN ? text : text.substring(0, KEY_SHOWN) + "...";
             }
-                String hex = HexFormat.of().formatHex(key, 0, Math.min(key.length, KEY_SHOWN / 2));
-                return "0x" + hex + (key.length > KEY_SHOWN / 2 ? "..." : "");
+            String hex = HexFormat.of().formatHex(key, 0, Math.min(key.length, KEY_SHOWN / 2));
+            return "0x" + hex + (key.length > KEY_SHOWN / 2 ? "..." : "");
         }
     }
 

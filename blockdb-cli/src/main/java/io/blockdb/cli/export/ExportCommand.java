@@ -143,8 +143,9 @@ public final class ExportCommand extends BaseCommand {
         ExportTarget.check("--output", file, force);
         return database().reading(db -> {
             try (ExportTarget target = ExportTarget.open("--output", file, force, out())) {
-                ExportRowWriter rows =
-                        forSpreadsheet ? ExportRowWriter.forSpreadsheet(target.out()) : ExportRowWriter.of(format, target.out());
+                ExportRowWriter rows = forSpreadsheet
+                        ? ExportRowWriter.forSpreadsheet(target.out())
+                        : ExportRowWriter.of(format, target.out());
                 return export(db, only, range, target, rows);
             }
         });

@@ -20,7 +20,8 @@ import java.util.List;
  *
  * <p>Threading: one thread at a time.
  */
-public abstract sealed class ExportRowWriter permits ExportRowWriter.Lines, ExportRowWriter.Delimited, ExportRowWriter.Spreadsheet {
+public abstract sealed class ExportRowWriter
+        permits ExportRowWriter.Lines, ExportRowWriter.Delimited, ExportRowWriter.Spreadsheet {
     private static final byte[] TEXT = "text".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] BASE64 = "base64".getBytes(StandardCharsets.US_ASCII);
 

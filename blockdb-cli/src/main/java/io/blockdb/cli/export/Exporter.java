@@ -39,7 +39,11 @@ public final class Exporter {
      * @param bar shows the progress; null: no progress is shown
      */
     public Exporter(
-            Moment snapshot, @Nullable TableName only, KeyRange range, ExportRowWriter rows, @Nullable ProgressBar bar) {
+            Moment snapshot,
+            @Nullable TableName only,
+            KeyRange range,
+            ExportRowWriter rows,
+            @Nullable ProgressBar bar) {
         this.snapshot = snapshot;
         this.only = only;
         this.range = range;

@@ -69,7 +69,8 @@ final class CheckedDatabase {
         this.messages = session.messages();
         this.memory = LedgerTrustStore.of(session.streams());
         this.address = db instanceof RemoteDatabase server ? server.address() : null;
-        UntrustedEvidenceSource source = db instanceof RemoteDatabase server ? proofs(server) : new DirectoryProofs(db, cannotSign);
+        UntrustedEvidenceSource source =
+                db instanceof RemoteDatabase server ? proofs(server) : new DirectoryProofs(db, cannotSign);
         List<VerifierKey> listed = source.keys(null);
         if (listed.isEmpty()) {
             throw new IOException("the database lists no key that signs for it: nothing can be proved");
@@ -155,7 +156,8 @@ final class CheckedDatabase {
     }
 
     /** The list of the database only spells out the keys whose signatures a cosigned checkpoint has. */
-    private static List<VerifierKey> signers(UntrustedEvidenceSource source, @Nullable LedgerId ledger) throws IOException {
+    private static List<VerifierKey> signers(UntrustedEvidenceSource source, @Nullable LedgerId ledger)
+            throws IOException {
         Checkpoint checkpoint = source.cosigned().checkpoint(ledger, 0);
         List<VerifierKey> signers = new ArrayList<>();
         try {

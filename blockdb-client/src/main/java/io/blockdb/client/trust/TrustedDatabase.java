@@ -85,7 +85,10 @@ public final class TrustedDatabase {
      * @param others gives the stores of the other shards
      */
     public TrustedDatabase(
-            Keyring given, CheckpointStore first, Function<LedgerId, CheckpointStore> others, UntrustedEvidenceSource source) {
+            Keyring given,
+            CheckpointStore first,
+            Function<LedgerId, CheckpointStore> others,
+            UntrustedEvidenceSource source) {
         this.given = given;
         this.first = first;
         this.others = others;

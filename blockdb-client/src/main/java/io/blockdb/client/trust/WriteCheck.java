@@ -174,7 +174,8 @@ public final class WriteCheck {
     }
 
     /** Returns false if the source has no evidence. */
-    private boolean check(String id, boolean transaction, Function<UntrustedEvidenceSource, @Nullable WriteProof> fetch) {
+    private boolean check(
+            String id, boolean transaction, Function<UntrustedEvidenceSource, @Nullable WriteProof> fetch) {
         SentWrites question =
                 new SentWrites(id, transaction, sent, Duration.ofNanos(System.nanoTime() - began), onBehalfOf);
         WriteProof written = attached.written();

@@ -90,12 +90,12 @@ public final class SocketPool {
             }
         });
         DaemonThreads.start("blockdb-client-connect", () -> {
-                    try {
-                        opened.complete(HttpSocket.connect(channel, server, options));
-                    } catch (IOException | RuntimeException e) {
-                        opened.completeExceptionally(e);
-                    }
-                });
+            try {
+                opened.complete(HttpSocket.connect(channel, server, options));
+            } catch (IOException | RuntimeException e) {
+                opened.completeExceptionally(e);
+            }
+        });
         return opened;
     }
 

@@ -69,7 +69,8 @@ public final class Calls {
     private static String name(Method method, int shard) {
         Class<?> type = method.getDeclaringClass();
         ReleasedAs released = type.getAnnotation(ReleasedAs.class);
-        return (released == null ? type.getSimpleName() : released.value()) + "." + method.getName() + " of shard " + shard;
+        return (released == null ? type.getSimpleName() : released.value()) + "." + method.getName() + " of shard "
+                + shard;
     }
 
     /**

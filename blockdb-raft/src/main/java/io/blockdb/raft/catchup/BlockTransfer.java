@@ -66,7 +66,8 @@ public final class BlockTransfer {
      *
      * @throws MemberRefusedException if it is another ledger, or has another history
      */
-    public static void requireBeginningOf(MemberInfo member, MemberChannels channels, Engine engine) throws IOException {
+    public static void requireBeginningOf(MemberInfo member, MemberChannels channels, Engine engine)
+            throws IOException {
         LedgerPoint head = engine.head();
         if (head == null) {
             return;

@@ -354,8 +354,8 @@ public final class MemberService {
 
     public static CompletableFuture<LedgerHashes> state(Channel member, long blocks, long timeoutMillis) {
         return start(member, STATE, number(blocks), timeoutMillis)
-                .thenApply(answer -> new LedgerHashes(
-                        Hash.of(answer, 0, Hash.LENGTH), Hash.of(answer, Hash.LENGTH, Hash.LENGTH)));
+                .thenApply(answer ->
+                        new LedgerHashes(Hash.of(answer, 0, Hash.LENGTH), Hash.of(answer, Hash.LENGTH, Hash.LENGTH)));
     }
 
     /** Returns at once. An older release compares the first blocks only. */

@@ -66,7 +66,8 @@ public final class MemberThreads {
                 Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("blockdb-member"));
 
         /** Runs what may wait. */
-        public final ExecutorService workers = Executors.newCachedThreadPool(DaemonThreads.named("blockdb-member-work"));
+        public final ExecutorService workers =
+                Executors.newCachedThreadPool(DaemonThreads.named("blockdb-member-work"));
 
         /** Null if there is a turn for each shard. */
         private final @Nullable Semaphore turns;

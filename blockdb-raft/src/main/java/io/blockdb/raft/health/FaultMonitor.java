@@ -80,7 +80,9 @@ public final class FaultMonitor {
                 proposer,
                 () -> config.options().environment().fileSystem().usableSpace(config.directory()),
                 () -> engine.get().writableBytes(),
-                Runtime.getRuntime().maxMemory() / BACKLOG_SHARE / host.settings().shards());
+                Runtime.getRuntime().maxMemory()
+                        / BACKLOG_SHARE
+                        / host.settings().shards());
         this.progress = new ReplicationProgress(group, channels, engine, applied);
         this.watchdog = new StallWatchdog(
                 config.nodeId() + " in " + GroupIds.name(group.shard()),

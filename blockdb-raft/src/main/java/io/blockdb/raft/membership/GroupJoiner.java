@@ -159,8 +159,9 @@ public final class GroupJoiner {
         this.removed = directory.resolve(REMOVED);
         this.forming = directory.resolve(FORMING);
         this.entering = directory.resolve(ENTERING);
-        for (Path log :
-                host.files().hasLog(shard) ? List.<Path>of() : host.files().copiesOf(shard).former()) {
+        for (Path log : host.files().hasLog(shard)
+                ? List.<Path>of()
+                : host.files().copiesOf(shard).former()) {
             formerLog = new FormerLog(log, directory, replica.ledger());
         }
     }
@@ -372,9 +373,10 @@ public final class GroupJoiner {
     private void recordFork(MemberInfo member) throws IOException {
         boolean forked = group.id() == null
                 && member.ledgerId().equals(String.valueOf(replica.ledger().ledgerId()));
-        MemberInfo leader = !forked || host.files().forks.has(shard) || member.leader().isEmpty()
-                ? null
-                : peerDirectory.infoAt(member.leader());
+        MemberInfo leader =
+                !forked || host.files().forks.has(shard) || member.leader().isEmpty()
+                        ? null
+                        : peerDirectory.infoAt(member.leader());
         if (leader != null) {
             host.recordFork(shard, leader);
         }

@@ -119,7 +119,8 @@ public final class DivergenceDetector {
         if (!waiters.await(() -> BlockTransfer.blocks(engine.get()) >= blocks, APPLY_MILLIS)) {
             throw new IOException("this member does not have " + blocks + " blocks yet");
         }
-        return new LedgerHashes(engine.get().pointAt(blocks).lastHash(), engine.get().rootAt(blocks));
+        return new LedgerHashes(
+                engine.get().pointAt(blocks).lastHash(), engine.get().rootAt(blocks));
     }
 
     /** This member's report of all that it has applied. */

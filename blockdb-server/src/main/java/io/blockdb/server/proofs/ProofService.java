@@ -70,7 +70,8 @@ public final class ProofService {
         this.evidence = new EvidenceFiles(node, anchors);
         this.provers = shards == null
                 ? null
-                : shards.offer(MemberProofCalls.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), shards, true));
+                : shards.offer(
+                        MemberProofCalls.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), shards, true));
     }
 
     /** Adds cosignatures and time stamps to these proofs. */
@@ -275,7 +276,8 @@ public final class ProofService {
 
     /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
     public List<MemberProofCalls.Signed> checkpoints(boolean cosigned) throws IOException {
-        ShardService.Call<Integer, MemberProofCalls.Signed> sign = shard -> ask(shard, prover -> prover.checkpoint(cosigned));
+        ShardService.Call<Integer, MemberProofCalls.Signed> sign =
+                shard -> ask(shard, prover -> prover.checkpoint(cosigned));
         NodeShards shards = node.shards();
         return shards == null ? List.of(sign.on(0)) : shards.all().each(sign);
     }

@@ -106,7 +106,12 @@ public final class OpenTransactions implements AutoCloseable {
                 node.shards() == null ? THREADS_MIN : THREADS_FOR_SHARDS,
                 2 * Runtime.getRuntime().availableProcessors());
         this.threads = new ThreadPoolExecutor(
-                most, most, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), DaemonThreads.named("blockdb-transactions"));
+                most,
+                most,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                DaemonThreads.named("blockdb-transactions"));
         threads.allowCoreThreadTimeOut(true);
     }
 

@@ -25,12 +25,18 @@ class RedisClockTest {
         Options ahead = Options.defaults().withEnvironment(Environment.system().withCalendar(() -> future));
         BlockDb.open(directory, ahead).close();
         int port = Ports.reserve();
-        ServerConfig config = ServerConfig.of(
-                Map.of("database.data_dir", directory.toString(), "server.port", "" + Ports.reserve(), "redis.port", "" + port));
+        ServerConfig config = ServerConfig.of(Map.of(
+                "database.data_dir",
+                directory.toString(),
+                "server.port",
+                "" + Ports.reserve(),
+                "redis.port",
+                "" + port));
         long tomorrow = Instant.now().plus(Duration.ofDays(1)).getEpochSecond();
 
         Server server = Server.start(config);
-        try (server; RespClient client = RespClient.connect(port)) {
+        try (server;
+                RespClient client = RespClient.connect(port)) {
             assertEquals("+OK", client.say("SET dated 1 EXAT " + tomorrow));
             assertEquals(":" + tomorrow, client.say("EXPIRETIME dated"));
 

@@ -21,7 +21,8 @@ final class ObjectPrefetcher<T> implements AutoCloseable {
     private static final int AHEAD = 16;
     private static final int SMALL = 1 << 20;
 
-    private final ExecutorService threads = Executors.newFixedThreadPool(AHEAD, DaemonThreads.named("blockdb-backup-read"));
+    private final ExecutorService threads =
+            Executors.newFixedThreadPool(AHEAD, DaemonThreads.named("blockdb-backup-read"));
     private final Queue<CompletableFuture<T>> coming = new ArrayDeque<>();
     private final Reader<T> reader;
     private final ToIntFunction<T> size;

@@ -112,7 +112,8 @@ public final class VerifiedPart extends Part {
         sample(SPACE, title, STORED, 1, () -> {
             try (Members members = members(count, port)) {
                 members.start();
-                double writes = scaled(4_000, 100);
+                // A stop writes the index only after more than 1 MiB of ledger.
+                double writes = scaled(6_000, 100);
                 Entries data = Entries.fresh(0);
                 try (BlockDbClient client = client(count, port)) {
                     for (int i = 0; i < writes; i++) {

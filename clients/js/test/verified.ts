@@ -73,7 +73,10 @@ describe("verified writes", { timeout: 240_000 }, () => {
     await assert.rejects(put(), unproved(/not the one that was written/));
     change(front, "batch", '"ttl_seconds":3600', '"ttl_seconds":360');
     await assert.rejects(put({ ttlSeconds: 3600 }), unproved(/another expiry/));
-    front.on("batch", (asked) => front.passOn({ ...asked, headers: { ...asked.headers, "idempotency-key": "old" } }));
+    front.on("batch", async (asked) => {
+      await front.passOn(asked);
+      return front.passOn({ ...asked, headers: { ...asked.headers, "idempotency-key": "old" } });
+    });
     await assert.rejects(put(), unproved(/another request/));
     const results = [{ sequence_number: old.sequence }];
     const claim = {

@@ -11,6 +11,7 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -236,5 +238,15 @@ class AnchorSlotsTest {
         }
         assertEquals(newest.note(), Files.readString(anchor));
         assertEquals(signedAt, Files.getLastModifiedTime(anchor));
+    }
+
+    @Test
+    void aCutFileIsRefusedForItsLength() throws IOException {
+        try (BlockDb db = open(disk)) {
+            sign(db, 3);
+            byte[] cut = Arrays.copyOf(disk.content(ANCHOR), 2 * PAGE);
+
+            assertEquals("it has 8192 bytes, expected 16384", assertThrows(MalformedException.class, () -> AnchorFormat.parse(cut)).getMessage());
+        }
     }
 }

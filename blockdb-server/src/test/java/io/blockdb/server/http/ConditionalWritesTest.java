@@ -125,10 +125,13 @@ class ConditionalWritesTest {
         status(400, chain(List.of(step(4, "c", ""), step(5, "c", ""))));
         status(400, chain(List.of(unrelated), "Idempotency-Key: a"));
         status(400, chain(List.of()));
+        for (String bad : List.of("null", "{}")) {
+            assertTrue(status(400, chain(List.of(unrelated, bad))).body().contains("batch 1"));
+        }
         status(413, chain(Collections.nCopies(10_001, unrelated)));
-        Answer found = server.post("/api/v1/lookup?table=t", "[\"a\",\"b\",\"c\",\"d\"]");
+        Answer found = server.post("/api/v1/lookup?table=t", "[\"a\",\"b\",\"c\",\"c\",\"d\"]");
         assertEquals(2, list(found, "entries").size());
-        assertEquals("4", found.field("count"));
+        assertEquals("5", found.field("count"));
     }
 
     /** The other writer's batches have the same length, so they push each put to the expected place of the next one. */

@@ -67,9 +67,12 @@ public final class AnchorSlots {
     /**
      * The valid notes in an anchor of either version.
      *
-     * @throws MalformedException if a slot has no valid page
+     * @throws MalformedException if the file was cut, or a slot has no valid page
      */
     static List<byte[]> notes(byte[] file) throws MalformedException {
+        if (file.length != LENGTH && file.length >= NOTE_AT && ByteBuffer.wrap(file).getLong(Integer.BYTES) == MAGIC) {
+            throw new MalformedException("it has " + file.length + " bytes, expected " + LENGTH);
+        }
         if (!hasSlots(file)) {
             return List.of(file);
         }

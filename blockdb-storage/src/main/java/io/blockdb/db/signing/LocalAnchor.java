@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalAnchor {
     /** The remedies for a lost anchor. */
-    private static final String WAY_ON = "Restore it from a backup, or put the newest checkpoint of this ledger that"
-            + " anybody has in its place. If nobody has one, 'key rotate --lost' continues with a new key.";
+    private static final String WAY_ON = "Put the newest checkpoint of this ledger that anybody has in its place."
+            + " The older file of a backup is safe only if the ledger has lost no block: otherwise a second history is signed."
+            + " If nobody has a checkpoint, 'key rotate --lost' continues with a new key.";
 
     private final FileSystem fileSystem;
     private final Path inside;

@@ -117,6 +117,13 @@ public final class HttpProblem extends RuntimeException {
         return this;
     }
 
+    /** The same problem, with the part of the request that has it before its message. */
+    public HttpProblem in(String part) {
+        HttpProblem located = new HttpProblem(kind, part + ": " + getMessage());
+        located.more.putAll(more);
+        return located;
+    }
+
     /**
      * Sets the time after which the client should repeat the request.
      *

@@ -8,10 +8,8 @@ import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,11 +78,11 @@ public final class JsonBody {
     }
 
     /**
-     * Reads a body that is a list of strings. Those that occur more than once are returned once.
+     * Reads a body that is a list of strings.
      *
      * @param most how many strings are accepted
      */
-    public static Set<String> listOf(byte[] body, int most) {
+    public static List<String> listOf(byte[] body, int most) {
         WriteRequest.checkUtf8(body);
         try (JsonParser json = Json.parser(body)) {
             if (json.nextToken() != JsonToken.START_ARRAY) {
@@ -99,7 +97,7 @@ public final class JsonBody {
                         HttpProblem.Kind.TOO_LARGE,
                         "the body has " + texts.size() + " strings: the maximum is " + most);
             }
-            return new LinkedHashSet<>(texts);
+            return texts;
         } catch (IOException e) {
             throw notJson(e);
         }

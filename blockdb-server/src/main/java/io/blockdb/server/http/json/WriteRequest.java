@@ -243,7 +243,7 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
                     throw HttpProblem.invalid("batches must be an array");
                 }
                 while (json.nextToken() != JsonToken.END_ARRAY) {
-                    WriteRequest batch = operations(json, new Defaults(null, null), config);
+                    WriteRequest batch = batchOfMany(json, "batch " + batches.size(), config);
                     batches.add(batch);
                     count += batch.operations().size();
                     if (count > most) {
@@ -257,6 +257,15 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
             }
             return batches;
         });
+    }
+
+    private static WriteRequest batchOfMany(JsonParser json, String name, ServerConfig config) throws IOException {
+        expectObject(json, name);
+        try {
+            return operations(json, new Defaults(null, null), config);
+        } catch (HttpProblem problem) {
+            throw problem.in(name);
+        }
     }
 
     private static Write withNumber(Fields fields, int number, ServerConfig config) {

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Reads the value and the history of a key, and the values of many.
+ * Reads the value and the history of a key, and the values of many keys.
  *
  * <p>Threading: any thread.
  */

@@ -4,6 +4,7 @@ import static com.tngtech.archunit.core.domain.JavaModifier.PUBLIC;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -172,7 +173,7 @@ class ArchitectureTest extends ModuleRules {
                 .check(classes);
     }
 
-    /** A type that only one package uses must not be public. Tests count as users. */
+    /** A type that only one package uses must not be public. Tests count as users, and so do the users of a nested type. */
     @Test
     @Tag("full")
     void publicTypesInPartsOfTheDatabaseAreUsedFromElsewhere() {
@@ -182,7 +183,7 @@ class ArchitectureTest extends ModuleRules {
             boolean isPart =
                     PARTS_OF_DB.stream().anyMatch(name -> type.getPackageName().equals("io.blockdb.db." + name));
             if (isPart && type.isTopLevelClass() && type.getModifiers().contains(PUBLIC)) {
-                boolean used = type.getDirectDependenciesToSelf().stream()
+                boolean used = all.stream().filter(JavaClass.Predicates.belongTo(DescribedPredicate.equalTo(type))).flatMap(part -> part.getDirectDependenciesToSelf().stream())
                         .anyMatch(use -> !use.getOriginClass().getPackageName().equals(type.getPackageName()));
                 if (!used) {
                     unused.add(type.getName());

@@ -9,7 +9,7 @@ import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.DutyStatus;
-import io.blockdb.db.backup.BackupInUseException;
+import io.blockdb.db.copies.BackupInUseException;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
 import io.blockdb.db.duty.Duty;

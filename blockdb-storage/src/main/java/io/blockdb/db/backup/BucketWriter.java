@@ -14,6 +14,7 @@ import io.blockdb.db.backup.PackFormat.Boundary;
 import io.blockdb.db.backup.PackFormat.PackHeader;
 import io.blockdb.db.backup.SourceLedgers.Slice;
 import io.blockdb.db.copies.BackupHost;
+import io.blockdb.db.copies.BackupInUseException;
 import io.blockdb.db.copies.BucketPolicy;
 import io.blockdb.io.SequenceSet;
 import io.blockdb.proof.Checkpoint;

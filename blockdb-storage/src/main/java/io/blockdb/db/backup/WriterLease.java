@@ -1,6 +1,7 @@
 package io.blockdb.db.backup;
 
 import io.blockdb.db.copies.BackupHost;
+import io.blockdb.db.copies.BackupInUseException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;

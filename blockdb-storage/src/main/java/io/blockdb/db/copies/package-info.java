@@ -1,5 +1,5 @@
 /**
- * The types through which a server runs the continuous backup of {@code db.backup}. The released API names them, so
+ * The types through which a server runs the continuous backup of {@code db.backup}. The released API names most of them, so
  * they stay here.
  */
 @NullMarked

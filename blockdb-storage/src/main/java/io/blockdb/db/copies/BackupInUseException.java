@@ -1,4 +1,4 @@
-package io.blockdb.db.backup;
+package io.blockdb.db.copies;
 
 import java.io.IOException;
 
@@ -6,7 +6,7 @@ import java.io.IOException;
 public final class BackupInUseException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    BackupInUseException(String message) {
+    public BackupInUseException(String message) {
         super(message);
     }
 }

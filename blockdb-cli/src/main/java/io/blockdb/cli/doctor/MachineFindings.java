@@ -84,10 +84,20 @@ final class MachineFindings {
                 "processors",
                 Runtime.getRuntime().availableProcessors() + " for this process"
                         + (model == null ? "" : ", " + model.replaceFirst("^\\s*:\\s*", "")));
+        if (lacksShaInstructions(Path.of("/proc/cpuinfo"))) {
+            add("SHA-256", "this processor has no instructions for it, so bulk writes are about a quarter slower");
+        }
         String limit = cgroup("cpu.max");
         if (limit != null && !limit.startsWith("max")) {
             add("cgroup processor limit", limit + " (quota and period in microseconds)");
         }
+    }
+
+    /** False also if the system does not say. Linux lists the features as "flags" on x86, and as "Features" on Arm. */
+    static boolean lacksShaInstructions(Path cpuinfo) {
+        String flags = line(cpuinfo, "flags");
+        String features = flags != null ? flags : line(cpuinfo, "Features");
+        return features != null && !features.matches(".*\\b(sha_ni|sha2)\\b.*");
     }
 
     private void memory() {

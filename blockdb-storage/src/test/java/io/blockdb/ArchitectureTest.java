@@ -183,7 +183,9 @@ class ArchitectureTest extends ModuleRules {
             boolean isPart =
                     PARTS_OF_DB.stream().anyMatch(name -> type.getPackageName().equals("io.blockdb.db." + name));
             if (isPart && type.isTopLevelClass() && type.getModifiers().contains(PUBLIC)) {
-                boolean used = all.stream().filter(JavaClass.Predicates.belongTo(DescribedPredicate.equalTo(type))).flatMap(part -> part.getDirectDependenciesToSelf().stream())
+                boolean used = all.stream()
+                        .filter(JavaClass.Predicates.belongTo(DescribedPredicate.equalTo(type)))
+                        .flatMap(part -> part.getDirectDependenciesToSelf().stream())
                         .anyMatch(use -> !use.getOriginClass().getPackageName().equals(type.getPackageName()));
                 if (!used) {
                     unused.add(type.getName());

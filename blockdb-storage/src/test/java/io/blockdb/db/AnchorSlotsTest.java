@@ -246,7 +246,10 @@ class AnchorSlotsTest {
             sign(db, 3);
             byte[] cut = Arrays.copyOf(disk.content(ANCHOR), 2 * PAGE);
 
-            assertEquals("it has 8192 bytes, expected 16384", assertThrows(MalformedException.class, () -> AnchorFormat.parse(cut)).getMessage());
+            assertEquals(
+                    "it has 8192 bytes, expected 16384",
+                    assertThrows(MalformedException.class, () -> AnchorFormat.parse(cut))
+                            .getMessage());
         }
     }
 }

@@ -70,7 +70,9 @@ public final class AnchorSlots {
      * @throws MalformedException if the file was cut, or a slot has no valid page
      */
     static List<byte[]> notes(byte[] file) throws MalformedException {
-        if (file.length != LENGTH && file.length >= NOTE_AT && ByteBuffer.wrap(file).getLong(Integer.BYTES) == MAGIC) {
+        if (file.length != LENGTH
+                && file.length >= NOTE_AT
+                && ByteBuffer.wrap(file).getLong(Integer.BYTES) == MAGIC) {
             throw new MalformedException("it has " + file.length + " bytes, expected " + LENGTH);
         }
         if (!hasSlots(file)) {

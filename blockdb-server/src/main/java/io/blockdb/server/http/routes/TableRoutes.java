@@ -189,7 +189,8 @@ public final class TableRoutes {
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         TableName table = HttpArguments.table(ctx);
         List<byte[]> asked =
-                JsonBody.listOf(RequestBodyReader.of(ctx), config.get(LimitSettings.BATCH_OPERATIONS)).stream().distinct()
+                JsonBody.listOf(RequestBodyReader.of(ctx), config.get(LimitSettings.BATCH_OPERATIONS)).stream()
+                        .distinct()
                         .map(key -> NameValidator.checkedKey(encoding.decode("a key", key), "a key"))
                         .toList();
         Iterator<byte[]> keys = asked.iterator();

@@ -48,6 +48,9 @@ public final class MemberKeys {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** The founder of a cluster may begin to sign a moment after the member that asks it. So one refusal settles nothing. */
+    private static final int ATTEMPTS_WITHOUT_HELP = 5;
+
     /** The servers of a new generation join one after the other. Each keeps its key if it comes within this time. */
     private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -59,6 +62,7 @@ public final class MemberKeys {
 
     private volatile boolean done;
     private volatile boolean settled;
+    private int attemptsWithoutHelp;
     private String problem = "";
     private long reviewedAt = System.nanoTime();
 
@@ -124,9 +128,11 @@ public final class MemberKeys {
         try {
             long height = database.get().addNodeKey();
             done = height < 0 || introduce(height);
-            settled = done
-                    || peerDirectory.fetchAll().stream()
+            boolean helpless = !done
+                    && peerDirectory.fetchAll().stream()
                             .noneMatch(other -> other.details().canSign());
+            attemptsWithoutHelp = helpless ? attemptsWithoutHelp + 1 : 0;
+            settled = done || group.others().isEmpty() || attemptsWithoutHelp >= ATTEMPTS_WITHOUT_HELP;
         } catch (OutcomeUnknownException | ReadOnlyException | RefusedException | IllegalStateException e) {
             report(String.valueOf(e.getMessage()));
         } catch (IOException e) {

@@ -16,6 +16,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.catchup.BlockTransfer;
+import io.blockdb.raft.log.LogFiles;
 import io.blockdb.raft.membership.FormerCluster;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -205,6 +206,24 @@ class RecoveryTest {
             members.startAll();
 
             assertEquals(List.of(members.address("a")), FormerCluster.addresses(members.directory("a")));
+        }
+    }
+
+    /** A failed write empties the file. A founder has elected itself without any message about its vote. */
+    @Test
+    void aFounderKeepsItsTermIfItsVoteFileIsEmptied() throws IOException {
+        try (Members members = new Members(root, "a")) {
+            members.startAll();
+            createTable(members);
+            long term = members.member("a").group().term();
+            members.stop("a");
+            Path log =
+                    LogFiles.all(members.directory("a").resolve("raft/groups")).get(0);
+            Files.write(log.resolve("current/raft-meta"), new byte[0]);
+
+            members.startAll();
+
+            assertTrue(members.member("a").group().term() > term);
         }
     }
 }

@@ -19,6 +19,7 @@ public class DurableStateMachine extends BaseStateMachine {
     private static final String MEMBERS = "current/raft-meta.conf";
 
     final AppendQueue appends = new AppendQueue();
+    final VoteFile vote = new VoteFile();
 
     private volatile @Nullable Path directory;
     private volatile RaftServer.@Nullable Division division;
@@ -33,7 +34,9 @@ public class DurableStateMachine extends BaseStateMachine {
     @Override
     public void initialize(RaftServer server, RaftGroupId group, RaftStorage storage) throws IOException {
         super.initialize(server, group, storage);
-        directory = storage.getStorageDir().getRoot().toPath();
+        Path log = storage.getStorageDir().getRoot().toPath();
+        directory = log;
+        vote.updateCopy(log);
     }
 
     /**
@@ -45,7 +48,10 @@ public class DurableStateMachine extends BaseStateMachine {
         try {
             Object file = openFile();
             if (!file.equals(syncedFile)) {
-                LogSegments.syncClosed(Objects.requireNonNull(directory));
+                Path log = Objects.requireNonNull(directory);
+                LogSegments.syncClosed(log);
+                // Each term begins a file. A member that is alone has sent no message that would have stored its vote.
+                vote.updateCopy(log);
                 syncedFile = file;
             }
             return CompletableFuture.completedFuture(null);

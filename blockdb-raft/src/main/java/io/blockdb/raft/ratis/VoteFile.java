@@ -13,13 +13,14 @@ import org.apache.ratis.server.RaftServer;
  * The file in which Ratis keeps term and vote.
  *
  * <p>Change "vote after a failed write": if a write of this file fails, as on a full disk, Ratis replaces it by an empty one. It then
- * goes on with the term in its memory, and does not try again.
+ * goes on with the term in its memory, and does not try again. So there is a copy from the start, and it is updated before each
+ * promise.
  */
 public final class VoteFile {
     private static final String NAME = "current/raft-meta";
     private static final String COPY = NAME + ".copy";
 
-    private VoteFile() {}
+    VoteFile() {}
 
     /** Makes term and vote durable, with a copy. Must precede each message that promises something in a new term. */
     static void store(RaftServer.Division division) throws IOException {
@@ -30,14 +31,21 @@ public final class VoteFile {
             } catch (ReflectiveOperationException e) {
                 throw new IOException("term and vote cannot be stored in " + log + ": " + e.getCause(), e);
             }
-            byte[] stored = Files.readAllBytes(log.resolve(NAME));
-            Path copy = log.resolve(COPY);
-            if (Files.exists(copy) && Arrays.equals(stored, Files.readAllBytes(copy))) {
+            if (!DurableStateMachine.of(division).vote.updateCopy(log)) {
                 LogSegments.syncNames(log);
-            } else {
-                DurableFile.replace(copy, stored);
             }
         }
+    }
+
+    /** Copies the file durably, unless it is empty or the copy is current. Returns whether it has. Takes no lock of Ratis. */
+    synchronized boolean updateCopy(Path log) throws IOException {
+        byte[] stored = Files.readAllBytes(log.resolve(NAME));
+        Path copy = log.resolve(COPY);
+        if (stored.length == 0 || (Files.exists(copy) && Arrays.equals(stored, Files.readAllBytes(copy)))) {
+            return false;
+        }
+        DurableFile.replace(copy, stored);
+        return true;
     }
 
     private static Object call(Object target, String name) throws ReflectiveOperationException {

@@ -98,7 +98,7 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
         return gaps;
     }
 
-    /** A table that was renamed, or has become a partition, is copied anew. Its keys may have changed meanwhile. */
+    /** The follower copies a table again if it was renamed or became a partition. Its keys may have changed. */
     private void requireNothingErasedUnderOtherNames(FollowState state, SourceTable table) throws IOException {
         for (TableName name : state.tables().keySet()) {
             FollowState.Table former = state.table(name);

@@ -1,10 +1,8 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.OutputFormat;
 import java.io.IOException;
-import java.util.List;
 import picocli.CommandLine.Command;
 
 /** {@code commit}: commit the open transaction, in interactive mode. */
@@ -19,12 +17,7 @@ import picocli.CommandLine.Command;
             "Example:",
             "  commit"
         })
-public final class CommitCommand extends BaseCommand {
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
-
+public final class CommitCommand extends SentenceCommand {
     @Override
     public Integer call() throws IOException {
         SessionTransaction.commit(session(), format());

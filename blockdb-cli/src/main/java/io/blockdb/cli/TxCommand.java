@@ -1,8 +1,6 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.options.BaseCommand;
-import io.blockdb.text.UsageException;
-import java.io.IOException;
+import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code tx}: runs a script as one transaction, or proves a transaction. */
@@ -12,9 +10,4 @@ import picocli.CommandLine.Command;
         subcommands = {TxRunCommand.class, TxReceiptCommand.class},
         synopsisSubcommandLabel = "(run | receipt)",
         footer = {"", "Example:", "  blockdb-cli tx run transfer.txt"})
-public final class TxCommand extends BaseCommand {
-    @Override
-    public Integer call() throws IOException {
-        throw new UsageException("tx needs run or receipt; see 'blockdb-cli tx --help'");
-    }
-}
+public final class TxCommand extends CommandGroup {}

@@ -1,7 +1,7 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.trust.VerifiedWrite;
@@ -10,7 +10,6 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -28,17 +27,12 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli tx run transfer.txt",
             "  blockdb-cli tx run - < transfer.txt"
         })
-final class TxRunCommand extends BaseCommand {
+final class TxRunCommand extends SentenceCommand {
     @Parameters(paramLabel = "FILE", description = "The script; - reads it from standard input.")
     private String file = "";
 
     @Mixin
     private VerifiedWrite verified;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

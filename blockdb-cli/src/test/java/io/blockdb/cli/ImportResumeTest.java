@@ -121,11 +121,11 @@ final class ImportResumeTest {
         Environment system = Environment.system();
         Environment early = new Environment(system.fileSystem(), () -> daysAgo, system.randomness());
         Path directory = temp.resolve("early");
-        ResumePoint end = new ResumePoint(0, 1L << 40, 1L << 30, 5, 4, 1);
+        ResumePoint end = new ResumePoint(0, 1L << 40, 1L << 30, 5, 4, 1, "");
         try (BlockDb db = BlockDb.open(directory, Options.defaults().withEnvironment(early))) {
             assertNull(journal.last(new EmbeddedDatabase(db)));
             for (ResumePoint place :
-                    List.of(new ResumePoint(0, 0xfff, 9, 0, 0, 1), end, new ResumePoint(0, 0x1000, 10, 0, 0, 1))) {
+                    List.of(new ResumePoint(0, 0xfff, 9, 0, 0, 1, ""), end, new ResumePoint(0, 0x1000, 10, 0, 0, 1, ""))) {
                 byte[] key = place.toString().getBytes(StandardCharsets.UTF_8);
                 db.write(new WriteBatch().put(key, key).requestId(journal.requestId(place)));
             }

@@ -16,7 +16,6 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.Transaction;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -60,10 +59,6 @@ public final class ShardTransaction {
     private final NavigableMap<byte[], Revision> written = new TreeMap<>(Arrays::compareUnsigned);
 
     private final List<Scan> scans = new ArrayList<>();
-    private final List<Undo> undos = new ArrayList<>();
-
-    /** What {@link #written} had before a write. Each write has an array of its own, so no two are equal. */
-    private record Undo(byte[] indexKey, @Nullable Revision before) {}
 
     /**
      * A present key.
@@ -153,7 +148,7 @@ public final class ShardTransaction {
         if (stored) {
             write(new Revision(table, key, -1, Revision.State.DELETED, null, 0, -1));
         } else {
-            change(table.indexKey(key), null);
+            written.remove(table.indexKey(key));
         }
     }
 
@@ -161,30 +156,7 @@ public final class ShardTransaction {
         if (cut != null) {
             throw new IllegalStateException("the transaction was begun to read only");
         }
-        change(revision.table().indexKey(revision.key()), revision);
-    }
-
-    private void change(byte[] indexKey, @Nullable Revision revision) {
-        undos.add(new Undo(indexKey, set(indexKey, revision)));
-    }
-
-    private @Nullable Revision set(byte[] indexKey, @Nullable Revision revision) {
-        return revision == null ? written.remove(indexKey) : written.put(indexKey, revision);
-    }
-
-    /** As {@link Tx#savepoint}. */
-    Tx.Savepoint savepoint() {
-        int size = undos.size();
-        Undo last = size == 0 ? null : undos.get(size - 1);
-        return () -> {
-            if (undos.size() < size || (size > 0 && !undos.get(size - 1).equals(last))) {
-                throw new IllegalArgumentException("this transaction has no such savepoint");
-            }
-            while (undos.size() > size) {
-                Undo undo = undos.remove(undos.size() - 1);
-                set(undo.indexKey, undo.before);
-            }
-        };
+        written.put(revision.table().indexKey(revision.key()), revision);
     }
 
     /** What it has written so far, ordered by table and key. */

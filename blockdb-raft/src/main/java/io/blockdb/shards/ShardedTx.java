@@ -94,11 +94,6 @@ final class ShardedTx implements Tx {
         return Task.start(() -> locks.lockAsync(table, key));
     }
 
-    @Override
-    public Savepoint savepoint() {
-        return transaction.savepoint();
-    }
-
     /** The rights are in shard 0, which has no order with the other ledgers. The caller has just checked them. */
     @Override
     public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers)

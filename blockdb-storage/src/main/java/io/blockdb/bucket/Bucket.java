@@ -1,7 +1,6 @@
 package io.blockdb.bucket;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,11 +28,6 @@ public interface Bucket {
      * @return true if the name now has this content; false if it has other content, which stays
      */
     boolean put(String name, byte[] content, @Nullable Instant lockedUntil) throws IOException;
-
-    /** Stores an object that is locked for some time from now on; without a lock if that time is zero. */
-    default boolean putLocked(String name, byte[] content, Duration lock) throws IOException {
-        return put(name, content, lock.isZero() ? null : Instant.now().plus(lock));
-    }
 
     /** Stores an object without a lock. */
     default boolean put(String name, byte[] content) throws IOException {

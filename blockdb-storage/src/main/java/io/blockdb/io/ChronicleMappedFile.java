@@ -126,18 +126,6 @@ final class ChronicleMappedFile implements MappedFile {
     }
 
     @Override
-    public long getLong(long position) throws IOException {
-        MappedBytesStore bytes = checked(position, Long.BYTES);
-        try {
-            long value = bytes.readLong(position);
-            FileMapper.throwPendingFault();
-            return SWAP ? Long.reverseBytes(value) : value;
-        } catch (InternalError e) {
-            throw FileMapper.unreadable(file, size, position, Long.BYTES, e);
-        }
-    }
-
-    @Override
     public void get(long position, byte[] target, int offset, int length) throws IOException {
         try {
             copy(position, target, offset, length);

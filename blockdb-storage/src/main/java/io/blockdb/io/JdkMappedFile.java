@@ -114,22 +114,6 @@ final class JdkMappedFile implements MappedFile {
     }
 
     @Override
-    public long getLong(long position) throws IOException {
-        MappedByteBuffer[] all = checked(position, Long.BYTES);
-        int within = within(position);
-        try {
-            if (within + Long.BYTES <= 1 << partBits) {
-                long value = all[(int) (position >>> partBits)].getLong(within);
-                FileMapper.throwPendingFault();
-                return value;
-            }
-        } catch (InternalError e) {
-            throw FileMapper.unreadable(file, size, position, Long.BYTES, e);
-        }
-        return (long) getInt(position) << 32 | getInt(position + Integer.BYTES) & 0xffffffffL;
-    }
-
-    @Override
     public void get(long position, byte[] target, int offset, int length) throws IOException {
         try {
             copy(position, target, offset, length);

@@ -33,9 +33,6 @@ public interface MappedFile extends Closeable {
     /** The four bytes at {@code position}, big-endian. */
     int getInt(long position) throws IOException;
 
-    /** The eight bytes at {@code position}, big-endian. */
-    long getLong(long position) throws IOException;
-
     /** Copies {@code length} bytes from {@code position} to {@code target} at {@code offset}. */
     void get(long position, byte[] target, int offset, int length) throws IOException;
 

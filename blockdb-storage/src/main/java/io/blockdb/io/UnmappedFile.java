@@ -38,11 +38,6 @@ final class UnmappedFile implements MappedFile {
         return read(position, Integer.BYTES).getInt();
     }
 
-    @Override
-    public long getLong(long position) throws IOException {
-        return read(position, Long.BYTES).getLong();
-    }
-
     private ByteBuffer read(long position, int length) throws IOException {
         byte[] bytes = new byte[length];
         get(position, bytes, 0, length);

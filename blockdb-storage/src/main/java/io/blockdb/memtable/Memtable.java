@@ -38,9 +38,6 @@ public final class Memtable {
     /** Written last, so that a reader that sees the count also finds the entry. */
     private final AtomicLong entryCount = new AtomicLong();
 
-    private final AtomicLong firstSequence = new AtomicLong(-1);
-    private final AtomicLong lastSequence = new AtomicLong(-1);
-
     /** Creates an empty memtable. It allocates memory as it grows. */
     public Memtable() {}
 
@@ -77,7 +74,7 @@ public final class Memtable {
             list.insert(key, keyOffset, keyLength, sequence, value, valueOffset, valueLength);
             lists.put(table, list);
         }
-        count(sequence);
+        entryCount.setRelease(entryCount.getPlain() + 1);
     }
 
     /**
@@ -112,17 +109,6 @@ public final class Memtable {
         if (list != null) {
             list.markPresent(keys, present);
         }
-    }
-
-    private void count(long sequence) {
-        long count = entryCount.getPlain();
-        if (count == 0 || sequence < firstSequence.getPlain()) {
-            firstSequence.setRelease(sequence);
-        }
-        if (sequence > lastSequence.getPlain()) {
-            lastSequence.setRelease(sequence);
-        }
-        entryCount.setRelease(count + 1);
     }
 
     /**
@@ -162,16 +148,6 @@ public final class Memtable {
     /** Number of entries. Any thread may call this. */
     public long entryCount() {
         return entryCount.getAcquire();
-    }
-
-    /** The lowest sequence number, or -1 if there are no entries. Any thread may call this. */
-    public long firstSequence() {
-        return firstSequence.getAcquire();
-    }
-
-    /** The highest sequence number, or -1 if there are no entries. Any thread may call this. */
-    public long lastSequence() {
-        return lastSequence.getAcquire();
     }
 
     /** The entries of a table, or null if there are none yet. */

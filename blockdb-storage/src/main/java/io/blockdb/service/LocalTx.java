@@ -76,12 +76,6 @@ record LocalTx(Replica replica, BlockDb db, Transaction transaction) implements 
     }
 
     @Override
-    public Savepoint savepoint() {
-        Transaction.Savepoint point = transaction.savepoint();
-        return () -> transaction.rollbackTo(point);
-    }
-
-    @Override
     public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers)
             throws IOException {
         replica.checkRoom();

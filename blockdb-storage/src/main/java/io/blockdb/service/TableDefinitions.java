@@ -42,16 +42,6 @@ public final class TableDefinitions {
         return definitions;
     }
 
-    /** Changes what is not null, and leaves the rule as it is. */
-    public static List<Operation> alter(
-            TableName table,
-            @Nullable Boolean erasable,
-            @Nullable Duration keep,
-            @Nullable Duration eraseAfter,
-            @Nullable Boolean proved) {
-        return alter(table, erasable, keep, eraseAfter, proved, null);
-    }
-
     /**
      * Changes what is not null. An empty rule removes the rule.
      *

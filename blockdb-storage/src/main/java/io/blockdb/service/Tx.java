@@ -34,13 +34,6 @@ public interface Tx {
         }
     }
 
-    /** A point in a transaction. */
-    @FunctionalInterface
-    interface Savepoint {
-        /** Undoes the writes since this point. What was read since then still counts for the commit. */
-        void restore();
-    }
-
     /** As {@link Moment#get}, with the transaction's own writes. */
     @Nullable
     Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException;
@@ -61,9 +54,6 @@ public interface Tx {
      * @param threads runs what follows a wait
      */
     CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads);
-
-    /** The present point. */
-    Savepoint savepoint();
 
     /**
      * Commits. The transaction has ended afterwards, also if the future fails.

@@ -2,7 +2,6 @@ package io.blockdb.sstable;
 
 import io.blockdb.base.TableName;
 import java.nio.file.Path;
-import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 
 /**
@@ -140,16 +139,6 @@ public final class SstableFormat {
     public static String fileName(long fileNumber) {
         String digits = Long.toString(fileNumber);
         return "0".repeat(Math.max(0, 6 - digits.length())) + digits + SUFFIX;
-    }
-
-    /** The number in an SSTable's file name, or empty if it is not the name of an SSTable. */
-    public static OptionalLong fileNumber(String fileName) {
-        if (!fileName.matches("[0-9]{6,18}\\.sst")) {
-            return OptionalLong.empty();
-        }
-        long number = Long.parseLong(fileName.substring(0, fileName.length() - SUFFIX.length()));
-        // Accept only the canonical name. For example, 0000012.sst is not one of our files.
-        return fileName.equals(fileName(number)) ? OptionalLong.of(number) : OptionalLong.empty();
     }
 
     /** The name of a file in messages. */

@@ -36,7 +36,6 @@ final class DiskMappingTest {
     private static final List<Read> READS = List.of(
             MappedFile::getByte,
             MappedFile::getInt,
-            MappedFile::getLong,
             (map, position) -> copy(map, position, 3),
             (map, position) -> copy(map, position, 200),
             (map, position) -> copy(map, position, LONGEST),
@@ -201,7 +200,6 @@ final class DiskMappingTest {
             for (int position = 0; position <= bytes.length - Long.BYTES; position++) {
                 assertEquals(expected.get(position), map.getByte(position));
                 assertEquals(expected.getInt(position), map.getInt(position));
-                assertEquals(expected.getLong(position), map.getLong(position));
             }
             for (int i = 0; i < 1_000; i++) {
                 int position = random.nextInt(bytes.length);

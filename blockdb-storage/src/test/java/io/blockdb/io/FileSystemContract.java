@@ -204,9 +204,6 @@ abstract class FileSystemContract {
                 if (left >= Integer.BYTES) {
                     assertEquals(expected.getInt(position), map.getInt(position));
                 }
-                if (left >= Long.BYTES) {
-                    assertEquals(expected.getLong(position), map.getLong(position));
-                }
                 byte[] part = new byte[left + 7];
                 int length = random.nextInt(left + 1);
                 map.get(position, part, 5, length);
@@ -222,8 +219,7 @@ abstract class FileSystemContract {
         assertThrows(IndexOutOfBoundsException.class, () -> map.getByte(10));
         assertThrows(IndexOutOfBoundsException.class, () -> map.getByte(-1));
         assertThrows(IndexOutOfBoundsException.class, () -> map.getInt(7));
-        assertThrows(IndexOutOfBoundsException.class, () -> map.getLong(3));
-        assertThrows(IndexOutOfBoundsException.class, () -> map.getLong(Long.MAX_VALUE - 3));
+        assertThrows(IndexOutOfBoundsException.class, () -> map.getInt(Long.MAX_VALUE - 1));
         assertThrows(IndexOutOfBoundsException.class, () -> map.get(5, new byte[10], 0, 6));
         assertThrows(IndexOutOfBoundsException.class, () -> map.get(0, new byte[5], 0, 6));
         assertThrows(IndexOutOfBoundsException.class, () -> map.get(0, new byte[5], 0, -1));
@@ -234,7 +230,6 @@ abstract class FileSystemContract {
         map.close();
         assertThrows(IllegalStateException.class, () -> map.getByte(0));
         assertThrows(IllegalStateException.class, () -> map.getInt(0));
-        assertThrows(IllegalStateException.class, () -> map.getLong(0));
         assertThrows(IllegalStateException.class, () -> map.get(0, new byte[1], 0, 1));
         Path empty = write(directory.resolve("empty"), "");
         failsNaming(empty.getFileName(), CorruptionException.class, () -> files.map(empty));

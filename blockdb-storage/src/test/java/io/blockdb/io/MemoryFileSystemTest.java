@@ -336,9 +336,9 @@ final class MemoryFileSystemTest {
             assertEquals((byte) 0x81, one[0]);
             files.truncate(file, 8_000);
             assertEquals(1, map.getByte(7_999));
-            CorruptionException lost = assertThrows(CorruptionException.class, () -> map.getLong(7_996));
+            CorruptionException lost = assertThrows(CorruptionException.class, () -> map.getInt(7_998));
             assertEquals("rotten", lost.file());
-            assertEquals(7_996, lost.offset());
+            assertEquals(7_998, lost.offset());
             assertEquals(8_000, reader.size());
         }
         assertFalse(files.snapshot().isEmpty());

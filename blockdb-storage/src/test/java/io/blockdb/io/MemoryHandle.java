@@ -189,11 +189,6 @@ abstract class MemoryHandle {
             return (int) bigEndian(bytes(position, Integer.BYTES));
         }
 
-        @Override
-        public long getLong(long position) throws IOException {
-            return bigEndian(bytes(position, Long.BYTES));
-        }
-
         private static long bigEndian(byte[] bytes) {
             long value = 0;
             for (byte b : bytes) {

@@ -32,8 +32,6 @@ class MemtableTest {
         Memtable memtable = new Memtable();
         assertEquals(0, memtable.memoryBytes());
         assertEquals(0, memtable.entryCount());
-        assertEquals(-1, memtable.firstSequence());
-        assertEquals(-1, memtable.lastSequence());
         assertEquals(List.of(), memtable.tables());
         assertNull(memtable.get(TABLE, KEY, Long.MAX_VALUE));
         EntryCursor cursor = memtable.cursor(TABLE);
@@ -84,8 +82,6 @@ class MemtableTest {
         assertNull(memtable.get(TABLE, new byte[0], Long.MAX_VALUE));
         assertNull(memtable.get(TableName.of("bird"), KEY, Long.MAX_VALUE));
         assertEquals(2, memtable.entryCount());
-        assertEquals(10, memtable.firstSequence());
-        assertEquals(20, memtable.lastSequence());
     }
 
     @Test
@@ -111,7 +107,6 @@ class MemtableTest {
         insert(memtable, TABLE, KEY, 5, KEY);
         assertThrows(AssertionError.class, () -> insert(memtable, TABLE, KEY, 5, KEY));
         assertEquals(1, memtable.entryCount());
-        assertEquals(5, memtable.lastSequence());
     }
 
     @Test

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
-import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -128,10 +127,5 @@ final class SstableWriterTest {
     void namesOfFiles() {
         assertEquals(Path.of("/db/index/000012.sst"), SstableFormat.path(Path.of("/db"), 12));
         assertEquals(Path.of("/db/index/1234567.sst"), SstableFormat.path(Path.of("/db"), 1234567));
-        assertEquals(OptionalLong.of(12), SstableFormat.fileNumber("000012.sst"));
-        assertEquals(OptionalLong.of(1234567), SstableFormat.fileNumber("1234567.sst"));
-        for (String other : new String[] {"12.sst", "0000012.sst", "000012.tmp", "000012.sst~", "-00012.sst", ".sst"}) {
-            assertEquals(OptionalLong.empty(), SstableFormat.fileNumber(other), other);
-        }
     }
 }

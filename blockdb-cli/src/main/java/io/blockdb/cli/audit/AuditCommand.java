@@ -10,8 +10,8 @@ import io.blockdb.cli.backend.ShardDirectories;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.check.ProofFile;
 import io.blockdb.cli.check.TrustedKeys;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.RemoteShards;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.StateDirectory;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
@@ -68,7 +68,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli audit --key blockdb.vkey --stamp-ca authority.pem --max-age 2h",
             "  blockdb-cli audit --key blockdb.vkey --checkpoint monday.note --output json"
         })
-public final class AuditCommand extends BaseCommand {
+public final class AuditCommand extends SentenceCommand {
     @Mixin
     private TrustedKeys keys = new TrustedKeys();
 
@@ -125,11 +125,6 @@ public final class AuditCommand extends BaseCommand {
 
     @Option(names = "--full", description = "Also read the evidence that earlier audits have checked.")
     private boolean full;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -4,7 +4,7 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Group;
 import io.blockdb.access.Principal;
 import io.blockdb.cli.backend.Accounts;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.text.Text;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli auth add-principal billing --role reader --role writer --table invoices",
             "  blockdb-cli auth add-principal Finance --group finance --role reader"
         })
-final class AuthAddPrincipalCommand extends BaseCommand {
+final class AuthAddPrincipalCommand extends SentenceCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The name: 1 to 128 bytes, without a colon.")
     private String name;
 
@@ -57,11 +57,6 @@ final class AuthAddPrincipalCommand extends BaseCommand {
 
     @Mixin
     private GrantOptions roles;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,8 +1,6 @@
 package io.blockdb.cli.auth;
 
-import io.blockdb.cli.options.BaseCommand;
-import io.blockdb.text.UsageException;
-import java.io.IOException;
+import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code auth}: the commands that manage principals. */
@@ -32,9 +30,4 @@ import picocli.CommandLine.Command;
             "  (umask 077; blockdb-cli auth token create root --expires 90d > root.token)",
             "  blockdb-cli auth list"
         })
-public final class AuthCommand extends BaseCommand {
-    @Override
-    public Integer call() throws IOException {
-        throw new UsageException("auth needs a command, such as add-principal or list; see 'blockdb-cli auth --help'");
-    }
-}
+public final class AuthCommand extends CommandGroup {}

@@ -3,7 +3,7 @@ package io.blockdb.cli.auth;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.cli.backend.Accounts;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.text.Text;
@@ -26,17 +26,12 @@ import picocli.CommandLine.Mixin;
             "  blockdb-cli auth grant billing --role reader",
             "  blockdb-cli auth grant billing --role writer --table invoices"
         })
-final class AuthGrantCommand extends BaseCommand {
+final class AuthGrantCommand extends SentenceCommand {
     @Mixin
     private PrincipalArgument principal;
 
     @Mixin
     private GrantOptions roles;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -2,7 +2,7 @@ package io.blockdb.cli.auth;
 
 import io.blockdb.access.Account;
 import io.blockdb.access.Principal;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
@@ -25,14 +25,9 @@ import picocli.CommandLine.Option;
             "  blockdb-cli auth list",
             "  blockdb-cli auth list --all --output json     includes removed principals"
         })
-final class AuthListCommand extends BaseCommand {
+final class AuthListCommand extends RecordsCommand {
     @Option(names = "--all", description = "Include removed principals.")
     private boolean all;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -4,7 +4,7 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.cli.backend.Accounts;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.text.Text;
@@ -27,17 +27,12 @@ import picocli.CommandLine.Mixin;
             "  blockdb-cli auth revoke billing --role reader",
             "  blockdb-cli auth revoke billing --role writer --table invoices"
         })
-final class AuthRevokeCommand extends BaseCommand {
+final class AuthRevokeCommand extends SentenceCommand {
     @Mixin
     private PrincipalArgument principal;
 
     @Mixin
     private GrantOptions roles;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

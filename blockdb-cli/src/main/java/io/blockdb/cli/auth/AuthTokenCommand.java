@@ -1,8 +1,6 @@
 package io.blockdb.cli.auth;
 
-import io.blockdb.cli.options.BaseCommand;
-import io.blockdb.text.UsageException;
-import java.io.IOException;
+import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code auth token}: the commands about API tokens. */
@@ -17,9 +15,4 @@ import picocli.CommandLine.Command;
             "  blockdb-cli auth token create ci --expires 90d > ci.token",
             "  blockdb-cli auth token list"
         })
-final class AuthTokenCommand extends BaseCommand {
-    @Override
-    public Integer call() throws IOException {
-        throw new UsageException("auth token needs one of create, list, revoke; see 'blockdb-cli auth token --help'");
-    }
-}
+final class AuthTokenCommand extends CommandGroup {}

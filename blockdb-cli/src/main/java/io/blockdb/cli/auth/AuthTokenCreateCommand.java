@@ -1,7 +1,7 @@
 package io.blockdb.cli.auth;
 
 import io.blockdb.cli.backend.Accounts;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
             "  (umask 077; blockdb-cli auth token create ci --expires 90d --label nightly > ci.token)",
             "  blockdb-cli auth token create ci --output json"
         })
-final class AuthTokenCreateCommand extends BaseCommand {
+final class AuthTokenCreateCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("token", ""),
             Column.text("token_id", ""),
@@ -51,11 +51,6 @@ final class AuthTokenCreateCommand extends BaseCommand {
             defaultValue = "",
             description = "The purpose of the token, shown" + " in lists.")
     private String label;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

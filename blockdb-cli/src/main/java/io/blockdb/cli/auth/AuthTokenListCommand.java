@@ -3,7 +3,7 @@ package io.blockdb.cli.auth;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Principal;
 import io.blockdb.cli.backend.Accounts;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli auth token list",
             "  blockdb-cli auth token list --all --output csv     includes revoked tokens"
         })
-final class AuthTokenListCommand extends BaseCommand {
+final class AuthTokenListCommand extends RecordsCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("token_id", "TOKEN"),
             Column.text("principal", ""),
@@ -37,11 +37,6 @@ final class AuthTokenListCommand extends BaseCommand {
 
     @Option(names = "--all", description = "Include revoked tokens, and those of removed principals.")
     private boolean all;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

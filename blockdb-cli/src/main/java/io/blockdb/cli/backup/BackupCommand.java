@@ -1,7 +1,7 @@
 package io.blockdb.cli.backup;
 
 import io.blockdb.cli.backend.Database;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -57,7 +57,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli backup --copy --with-keys /mnt/safe/blockdb",
             "  blockdb-cli -d ./trial restore /mnt/backup/blockdb --detached"
         })
-public final class BackupCommand extends BaseCommand {
+public final class BackupCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("directory", ""),
             Column.text("ledger_id", ""),
@@ -92,11 +92,6 @@ public final class BackupCommand extends BaseCommand {
 
     @Option(names = "--copy", description = "Copy every file, and make no hard links.")
     private boolean copy;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

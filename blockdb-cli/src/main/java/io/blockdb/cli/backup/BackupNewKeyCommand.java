@@ -1,6 +1,6 @@
 package io.blockdb.cli.backup;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -30,17 +30,12 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli backup new-key /etc/blockdb/backup.key",
             "  blockdb-cli backup new-key /etc/blockdb/backup.key --replace"
         })
-final class BackupNewKeyCommand extends BaseCommand {
+final class BackupNewKeyCommand extends SentenceCommand {
     @Parameters(index = "0", paramLabel = "FILE", description = "The key file. Only its owner can read it.")
     private Path file;
 
     @Option(names = "--replace", description = "Add the key to an existing file. Its older keys then only decrypt.")
     private boolean replace;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

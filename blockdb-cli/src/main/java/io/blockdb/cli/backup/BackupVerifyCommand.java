@@ -2,7 +2,7 @@ package io.blockdb.cli.backup;
 
 import io.blockdb.base.TimeText;
 import io.blockdb.bucket.Bucket;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli backup verify s3://books/blockdb",
             "  blockdb-cli backup verify /mnt/backup/continuous --key blockdb.vkey"
         })
-final class BackupVerifyCommand extends BaseCommand {
+final class BackupVerifyCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("url", ""),
             Column.time("newest_block", ""),
@@ -60,11 +60,6 @@ final class BackupVerifyCommand extends BaseCommand {
 
     @Mixin
     private BackupKeys keys;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

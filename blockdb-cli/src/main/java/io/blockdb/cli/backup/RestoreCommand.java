@@ -2,7 +2,7 @@ package io.blockdb.cli.backup;
 
 import io.blockdb.base.TimeText;
 import io.blockdb.cli.options.AtOption;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -62,7 +62,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli -d /var/lib/blockdb restore /mnt/backup/blockdb",
             "  blockdb-cli -d ./again restore /mnt/backup/blockdb --key \"$(cat blockdb.vkey)\""
         })
-public final class RestoreCommand extends BaseCommand {
+public final class RestoreCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("directory", ""),
             Column.text("ledger_id", ""),
@@ -105,11 +105,6 @@ public final class RestoreCommand extends BaseCommand {
 
     @Mixin
     private BackupKeys keys;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,6 +1,6 @@
 package io.blockdb.cli.check;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
@@ -52,7 +52,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli check march.jsonl --key blockdb.vkey --table payments --prefix 2026-03/",
             "  blockdb-cli check growth.json --key blockdb.vkey --checkpoint monday.note"
         })
-public final class CheckCommand extends BaseCommand {
+public final class CheckCommand extends RecordsCommand {
     @Parameters(
             arity = "1..2",
             paramLabel = "FILE",
@@ -91,11 +91,6 @@ public final class CheckCommand extends BaseCommand {
             paramLabel = "FILE",
             description = "The output of 'prove-consistency' that links --checkpoint to the receipt or evidence file.")
     private @Nullable String consistency;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,6 +1,6 @@
 package io.blockdb.cli.check;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli prove-consistency --from monday.note > growth.json",
             "  blockdb-cli check-consistency monday.note growth.json --key \"$(cat blockdb.vkey)\""
         })
-public final class CheckConsistencyCommand extends BaseCommand {
+public final class CheckConsistencyCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.flag("valid", ""),
             Column.number("old_size", ""),
@@ -67,11 +67,6 @@ public final class CheckConsistencyCommand extends BaseCommand {
         this.proofFile = proofFile;
         this.newerFile = newerFile;
         this.keys = keys;
-    }
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.blockdb.cli.check;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli check-evidence march.html --key blockdb.vkey",
             "  blockdb-cli check-evidence march.html --key blockdb.vkey --witnesses witnesses.txt --output csv"
         })
-public final class CheckEvidenceCommand extends BaseCommand {
+public final class CheckEvidenceCommand extends RecordsCommand {
     @Parameters(index = "0", paramLabel = "FILE", description = "The evidence file; - is standard input.")
     private String file;
 
@@ -57,11 +57,6 @@ public final class CheckEvidenceCommand extends BaseCommand {
         this.keys = keys;
         this.demanded = demanded;
         this.kept = kept;
-    }
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.blockdb.cli.check;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli check-export ledger.proofs.gz --key \"$(cat blockdb.vkey)\"",
             "  blockdb-cli check-export ledger.proofs --key A,A_RETIRED --key B --key C --threshold 2"
         })
-public final class CheckExportCommand extends BaseCommand {
+public final class CheckExportCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.flag("valid", ""),
             Column.text("origin", ""),
@@ -71,11 +71,6 @@ public final class CheckExportCommand extends BaseCommand {
     CheckExportCommand(String file, TrustedKeys keys) {
         this.file = file;
         this.keys = keys;
-    }
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
     }
 
     @Override

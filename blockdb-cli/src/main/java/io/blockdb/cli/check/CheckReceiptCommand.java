@@ -2,7 +2,7 @@ package io.blockdb.cli.check;
 
 import io.blockdb.base.Author;
 import io.blockdb.base.Utf8;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -58,7 +58,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli check-receipt r.json --key \"$KEY\" --witnesses policy.txt --stamp-ca tsa.pem",
             "  blockdb-cli check-receipt r.json --key \"$KEY\" --value invoice-17.pdf"
         })
-public final class CheckReceiptCommand extends BaseCommand {
+public final class CheckReceiptCommand extends SentenceCommand {
     static final String VALUE_HELP = "The value, if the receipt does not contain it, or to compare it byte for byte.";
 
     /** Of a longer value only the beginning is shown. */
@@ -122,11 +122,6 @@ public final class CheckReceiptCommand extends BaseCommand {
         this.valueFile = valueFile;
         this.digest = digest;
         this.kept = kept;
-    }
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
     }
 
     @Override

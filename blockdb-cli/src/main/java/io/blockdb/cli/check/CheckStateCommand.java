@@ -1,7 +1,7 @@
 package io.blockdb.cli.check;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -52,7 +52,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli check-state march.jsonl --key blockdb.vkey --table payments --prefix 2026-03/",
             "  blockdb-cli check-state title.jsonl --key blockdb.vkey --table titles --get parcel/7 --at 9120"
         })
-public final class CheckStateCommand extends BaseCommand {
+public final class CheckStateCommand extends RecordsCommand {
     @Parameters(index = "0", paramLabel = "FILE", description = "The proof, with one page on each line.")
     private String file;
 
@@ -72,11 +72,6 @@ public final class CheckStateCommand extends BaseCommand {
         this.keys = keys;
         this.table = table;
         this.asked = asked;
-    }
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
     }
 
     @Override

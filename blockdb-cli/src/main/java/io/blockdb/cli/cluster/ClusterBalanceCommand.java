@@ -1,8 +1,8 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.backend.remote.RemoteDatabase;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli --url http://10.0.0.1:8080 cluster balance --plan",
             "  blockdb-cli --url http://10.0.0.1:8080 cluster balance"
         })
-final class ClusterBalanceCommand extends BaseCommand {
+final class ClusterBalanceCommand extends SentenceCommand {
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final Column MOVES = new Column("moves", "", Column.Kind.OBJECT);
     private static final List<Column> COLUMNS = List.of(
@@ -43,11 +43,6 @@ final class ClusterBalanceCommand extends BaseCommand {
 
     @Option(names = "--plan", description = "Print the steps that are left and why, and do not wait.")
     private boolean plan;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

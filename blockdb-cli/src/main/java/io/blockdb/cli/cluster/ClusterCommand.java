@@ -1,8 +1,6 @@
 package io.blockdb.cli.cluster;
 
-import io.blockdb.cli.options.BaseCommand;
-import io.blockdb.text.UsageException;
-import java.io.IOException;
+import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code cluster}: the commands about a cluster of servers. */
@@ -27,11 +25,4 @@ import picocli.CommandLine.Command;
             "  blockdb-cli cluster demo",
             "  blockdb-cli --url http://127.0.0.1:8080 cluster status"
         })
-public final class ClusterCommand extends BaseCommand {
-    @Override
-    public Integer call() throws IOException {
-        throw new UsageException(
-                "cluster needs one of status, health, add, remove, balance, recover, compare, choose, demo;"
-                        + " see 'blockdb-cli cluster --help'");
-    }
-}
+public final class ClusterCommand extends CommandGroup {}

@@ -1,7 +1,7 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.backend.ShardDirectories;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli -d node1_data cluster compare",
             "  blockdb-cli -d node1_data cluster compare node2_data --output csv"
         })
-final class ClusterCompareCommand extends BaseCommand {
+final class ClusterCompareCommand extends RecordsCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("history", "HISTORY"),
             Column.number("shard", "SHARD"),
@@ -56,11 +56,6 @@ final class ClusterCompareCommand extends BaseCommand {
             paramLabel = "OTHER",
             description = "A data directory with the other history.")
     private @Nullable Path other;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

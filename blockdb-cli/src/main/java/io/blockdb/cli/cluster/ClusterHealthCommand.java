@@ -1,8 +1,8 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.backend.remote.RemoteDatabase;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -27,18 +27,13 @@ import picocli.CommandLine.Command;
             "  blockdb-cli --url http://127.0.0.1:8080 cluster health",
             "  blockdb-cli --url http://127.0.0.1:8080 cluster health --output json"
         })
-final class ClusterHealthCommand extends BaseCommand {
+final class ClusterHealthCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("status", ""),
             Column.number("members", ""),
             Column.text("leader", ""),
             Column.text("cause", ""),
             Column.number("losses_survived", ""));
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

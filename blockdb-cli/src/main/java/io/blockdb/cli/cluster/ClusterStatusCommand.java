@@ -1,8 +1,8 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.backend.remote.RemoteDatabase;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -32,7 +32,7 @@ import picocli.CommandLine.Command;
             "  blockdb-cli --url http://127.0.0.1:8080 cluster status",
             "  blockdb-cli --url http://127.0.0.1:8080 cluster status --output json"
         })
-final class ClusterStatusCommand extends BaseCommand {
+final class ClusterStatusCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("cluster_id", ""),
             Column.text("node_id", ""),
@@ -54,11 +54,6 @@ final class ClusterStatusCommand extends BaseCommand {
 
     /** A clock that differs less is not shown. */
     private static final long OFFSET_SHOWN_MILLIS = 100;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -6,9 +6,9 @@ import io.blockdb.access.Role;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.OneShotDatabaseProvider;
 import io.blockdb.cli.demo.DemoUsers.Author;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.DemoServers;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli demo --port 9000 -d ./demo_data",
             "  blockdb-cli demo --url http://127.0.0.1:8081 --token-file admin.token"
         })
-public final class DemoCommand extends BaseCommand {
+public final class DemoCommand extends SentenceCommand {
     private static final int USUAL_PORT = 8080;
     private static final int HEAP_MB = 256;
     private static final String ADMIN = "admin";
@@ -53,11 +53,6 @@ public final class DemoCommand extends BaseCommand {
             paramLabel = "PORT",
             description = "The server's port; 0 chooses a free one. Default: 8080 if it is free.")
     private @Nullable Integer port;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,6 +1,6 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.DurationText;
 import io.blockdb.cli.output.ExitCode;
@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli bench --dir /mnt/nvme --duration 20",
             "  blockdb-cli -d /var/lib/blockdb bench --output json"
         })
-public final class BenchCommand extends BaseCommand {
+public final class BenchCommand extends RecordsCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("measure", "MEASURE"),
             Column.number("operations", "OPERATIONS"),
@@ -59,11 +59,6 @@ public final class BenchCommand extends BaseCommand {
             paramLabel = "SECONDS",
             description = "About how long to measure: 1 to 120; default:" + " 8.")
     private double duration = 8;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,7 +1,7 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.backend.DatabaseStatistics;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli -d /var/lib/blockdb stats --output json",
             "  blockdb-cli stats --watch 5 --output csv >> figures.csv"
         })
-public final class StatsCommand extends BaseCommand {
+public final class StatsCommand extends RecordsCommand {
     @Option(
             names = "--watch",
             arity = "0..1",
@@ -44,11 +44,6 @@ public final class StatsCommand extends BaseCommand {
 
     @Option(names = "--count", paramLabel = "N", description = "With --watch: stop after N times.")
     private @Nullable Long count;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     /** Prints text in a pipe as well, because existing scripts read it. */
     @Override

@@ -2,7 +2,7 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli delete session/7 --table sessions",
             "  blockdb-cli delete --prefix session/ --table sessions --yes"
         })
-public final class DeleteCommand extends BaseCommand {
+public final class DeleteCommand extends SentenceCommand {
     static final String DONE = "Successfully deleted key";
 
     @Parameters(
@@ -72,11 +72,6 @@ public final class DeleteCommand extends BaseCommand {
 
     @Mixin
     private VerifiedWrite verified;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

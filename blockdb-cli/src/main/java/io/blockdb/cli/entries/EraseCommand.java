@@ -4,8 +4,8 @@ import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.EmbeddedDatabase;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.EndUserOption;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.Column;
@@ -60,7 +60,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli erase --pending                       erasures whose bytes may still be on the disk",
             "  blockdb-cli erase --due                           all that is older than its table's --erase-after"
         })
-public final class EraseCommand extends BaseCommand {
+public final class EraseCommand extends RecordsCommand {
     private static final int WAIT_MAX = 600;
 
     private static final List<Column> ERASED = List.of(
@@ -156,11 +156,6 @@ public final class EraseCommand extends BaseCommand {
             List<ErasedValue.Member> members,
             @Nullable Boolean backupPending,
             List<Path> purged) {}
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     protected OutputFormat usualFormat() {

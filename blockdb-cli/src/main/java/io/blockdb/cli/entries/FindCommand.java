@@ -4,7 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.EmbeddedDatabase;
 import io.blockdb.cli.options.AtOption;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.SinceExpiredOption;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.options.UnknownTable;
@@ -52,7 +52,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli find invoices --where 'paid = false' --count --at 2026-06-30",
             "  blockdb-cli find invoices --sum total --group-by date:month"
         })
-public final class FindCommand extends BaseCommand {
+public final class FindCommand extends RecordsCommand {
     private static final long TERMINAL_LIMIT = 1000;
 
     @Parameters(
@@ -119,11 +119,6 @@ public final class FindCommand extends BaseCommand {
             paramLabel = "N",
             description = "Give up after reading N entries; default: no limit on a directory, and 1000000 on a server.")
     private @Nullable Long scanLimit;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     /** {@code --count} prints a plain number, which scripts can use directly. */
     @Override

@@ -6,7 +6,7 @@ import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.SingleShardGuard;
 import io.blockdb.cli.check.StateRows;
 import io.blockdb.cli.options.AtOption;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.Column;
@@ -48,7 +48,7 @@ import picocli.CommandLine.TypeConversionException;
             "  blockdb-cli history parcel/7 --table titles --proved --proof parcel-7.jsonl",
             "  blockdb-cli history greeting --output jsonl"
         })
-public final class HistoryCommand extends BaseCommand {
+public final class HistoryCommand extends RecordsCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.bytes("key", ""),
             Column.number("sequence_number", "SEQUENCE"),
@@ -90,11 +90,6 @@ public final class HistoryCommand extends BaseCommand {
 
     @Mixin
     private ProvedOptions proved;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -2,7 +2,7 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
@@ -25,7 +25,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -58,7 +57,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli put contract --file contract.pdf --receipt contract.receipt",
             "  blockdb-cli put --digest-of film.mp4      records only its SHA-256, size and name"
         })
-public final class PutCommand extends BaseCommand {
+public final class PutCommand extends SentenceCommand {
     public static final String DONE = "Successfully stored key-value pair";
 
     private static final String UPDATES =
@@ -115,11 +114,6 @@ public final class PutCommand extends BaseCommand {
             Commit commit,
             @Nullable Receipt receipt,
             @Nullable IOException unproved) {}
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -5,9 +5,9 @@ import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.SingleShardGuard;
 import io.blockdb.cli.check.StateRows;
 import io.blockdb.cli.options.AtOption;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.options.KeyRangeOptions;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.SinceExpiredOption;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.options.UnknownTable;
@@ -56,7 +56,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli scan --table sessions --at 100",
             "  blockdb-cli scan --table sessions --at 2026-06-30T23:59:59Z"
         })
-public final class ScanCommand extends BaseCommand {
+public final class ScanCommand extends RecordsCommand {
     private static final long TERMINAL_LIMIT = 1000;
 
     static final List<Column> COLUMNS = List.of(
@@ -101,11 +101,6 @@ public final class ScanCommand extends BaseCommand {
 
     @Mixin
     private ProvedOptions proved;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     /** {@code --count} prints a plain number, which scripts can use directly. */
     @Override

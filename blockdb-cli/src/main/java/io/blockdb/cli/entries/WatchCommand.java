@@ -3,7 +3,7 @@ package io.blockdb.cli.entries;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteWatch;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.Column;
@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli --url http://127.0.0.1:8080 watch --all-tables --from 0 >> log.jsonl",
             "  blockdb-cli --url http://127.0.0.1:8080 watch deploy/go --count 1 && ./deploy"
         })
-public final class WatchCommand extends BaseCommand {
+public final class WatchCommand extends RecordsCommand {
     private static final String ALL_TABLES = "*";
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "KEY", description = "Only entries of this key.")
@@ -79,11 +79,6 @@ public final class WatchCommand extends BaseCommand {
 
     @Option(names = "--count", paramLabel = "N", description = "End after N entries.")
     private @Nullable Long count;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

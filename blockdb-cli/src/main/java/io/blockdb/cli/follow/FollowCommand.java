@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.postgres.PostgresUrl;
@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli follow postgresql://ann@db/shop --url http://127.0.0.1:8080 --table public.invoices",
             "  blockdb-cli follow postgresql://ann@db/shop --url http://127.0.0.1:8080 --check"
         })
-public final class FollowCommand extends BaseCommand {
+public final class FollowCommand extends SentenceCommand {
 
     @Parameters(
             paramLabel = "SOURCE",
@@ -83,11 +83,6 @@ public final class FollowCommand extends BaseCommand {
             description =
                     "Stop following the named tables, or all. With the last one, drop the slot and the publication.")
     private boolean remove;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,6 +1,6 @@
 package io.blockdb.cli.imports;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ErrorReport;
@@ -45,7 +45,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli batch transfer.jsonl",
             "  generate | blockdb-cli batch -"
         })
-public final class BatchCommand extends BaseCommand {
+public final class BatchCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.number("total_processed", ""),
             Column.number("sequence_number", ""),
@@ -65,11 +65,6 @@ public final class BatchCommand extends BaseCommand {
 
     @Mixin
     private VerifiedWrite verified;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

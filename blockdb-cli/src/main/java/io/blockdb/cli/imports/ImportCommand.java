@@ -6,8 +6,8 @@ import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.NotAllowedException;
 import io.blockdb.cli.backend.TransactionDatabase;
 import io.blockdb.cli.imports.ImportJournal.ResumePoint;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.EndUserOption;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.Cancellation;
 import io.blockdb.cli.output.Column;
@@ -103,7 +103,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli import invoices.xlsx --sheet March --key no",
             "  zcat dump.jsonl.gz | blockdb-cli import --table packages -"
         })
-public final class ImportCommand extends BaseCommand {
+public final class ImportCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.number("lines", ""),
             Column.number("imported", ""),
@@ -180,11 +180,6 @@ public final class ImportCommand extends BaseCommand {
 
     /** The database to write to. Set before the first line is read, unless a dry run finds none. */
     private @Nullable Database target;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -69,11 +69,6 @@ public final class ImportJournal {
      */
     public record ResumePoint(
             int run, long offset, long lines, long failed, long firstFailed, int entries, String types) {
-        /** A place of an import whose columns have no types. */
-        public ResumePoint(int run, long offset, long lines, long failed, long firstFailed, int entries) {
-            this(run, offset, lines, failed, firstFailed, entries, "");
-        }
-
         /** Where a run starts. */
         static ResumePoint start(int run, String types) {
             return new ResumePoint(run, 0, 0, 0, 0, 0, types);

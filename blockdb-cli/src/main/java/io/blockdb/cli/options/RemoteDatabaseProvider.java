@@ -36,11 +36,6 @@ public final class RemoteDatabaseProvider implements DatabaseProvider {
         throw new UsageException(what + " needs a server: name one with --url");
     }
 
-    /** The address of the server. */
-    public String address() {
-        return database.address();
-    }
-
     @Override
     public @Nullable Path directory() {
         return null;

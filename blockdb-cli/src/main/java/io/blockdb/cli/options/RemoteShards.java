@@ -44,9 +44,4 @@ public record RemoteShards(RemoteDatabase server, Receipt receipt, ShardLayout l
     public DatabaseProvider shard(int shard) {
         return new RemoteDatabaseProvider(server.ledger(layout.ledger(shard), false));
     }
-
-    /** Like {@link #shard}, with the signatures of all members that hold it. */
-    public DatabaseProvider cosigned(int shard) {
-        return new RemoteDatabaseProvider(server.ledger(layout.ledger(shard), true));
-    }
 }

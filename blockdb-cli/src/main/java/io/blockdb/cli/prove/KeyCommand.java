@@ -1,7 +1,7 @@
 package io.blockdb.cli.prove;
 
 import io.blockdb.cli.backend.DatabaseProvider;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -35,7 +35,7 @@ import picocli.CommandLine.Mixin;
             "  blockdb-cli key --output json",
             "  blockdb-cli key rotate"
         })
-public final class KeyCommand extends BaseCommand {
+public final class KeyCommand extends RecordsCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("key_id", "ID"),
             Column.text("state", "STATE"),
@@ -47,11 +47,6 @@ public final class KeyCommand extends BaseCommand {
 
     @Mixin
     private LedgerOption ledger;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     /** Prints only the keys, so that they can be copied, on a terminal as well. */
     @Override

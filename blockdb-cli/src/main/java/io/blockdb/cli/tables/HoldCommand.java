@@ -1,8 +1,6 @@
 package io.blockdb.cli.tables;
 
-import io.blockdb.cli.options.BaseCommand;
-import io.blockdb.text.UsageException;
-import java.io.IOException;
+import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code hold}: the commands about legal holds. */
@@ -17,9 +15,4 @@ import picocli.CommandLine.Command;
             "  blockdb-cli hold place case-17 --table people --reason \"court order\"",
             "  blockdb-cli hold list"
         })
-public final class HoldCommand extends BaseCommand {
-    @Override
-    public Integer call() throws IOException {
-        throw new UsageException("hold needs one of place, list, release; see 'blockdb-cli hold --help'");
-    }
-}
+public final class HoldCommand extends CommandGroup {}

@@ -1,6 +1,6 @@
 package io.blockdb.cli.tables;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
             "Example:",
             "  blockdb-cli hold list"
         })
-final class HoldListCommand extends BaseCommand {
+final class HoldListCommand extends RecordsCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("name", "NAME"),
             Column.text("table", "TABLE"),
@@ -30,11 +30,6 @@ final class HoldListCommand extends BaseCommand {
             Column.time("timestamp", "TIME"),
             Column.text("author", "AUTHOR"),
             Column.text("reason", "REASON"));
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

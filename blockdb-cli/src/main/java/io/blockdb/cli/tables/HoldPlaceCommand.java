@@ -1,6 +1,6 @@
 package io.blockdb.cli.tables;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -9,7 +9,6 @@ import io.blockdb.db.Operation;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.TableNames;
 import java.io.IOException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -27,7 +26,7 @@ import picocli.CommandLine.Parameters;
             "Example:",
             "  blockdb-cli hold place case-17 --table people --prefix user/7/ --reason \"court order\""
         })
-final class HoldPlaceCommand extends BaseCommand {
+final class HoldPlaceCommand extends SentenceCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The hold's name: 1 to 64 letters, digits, - and _.")
     private String name;
 
@@ -49,11 +48,6 @@ final class HoldPlaceCommand extends BaseCommand {
 
     @Option(names = "--reason", required = true, paramLabel = "TEXT", description = "Why the hold is placed.")
     private String reason;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,12 +1,11 @@
 package io.blockdb.cli.tables;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import java.io.IOException;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -22,17 +21,12 @@ import picocli.CommandLine.Parameters;
             "Example:",
             "  blockdb-cli hold release case-17 --reason \"the case is closed\""
         })
-final class HoldReleaseCommand extends BaseCommand {
+final class HoldReleaseCommand extends SentenceCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The hold's name.")
     private String name;
 
     @Option(names = "--reason", paramLabel = "TEXT", defaultValue = "", description = "Why the hold is released.")
     private String reason;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,8 +1,6 @@
 package io.blockdb.cli.tables;
 
-import io.blockdb.cli.options.BaseCommand;
-import io.blockdb.text.UsageException;
-import java.io.IOException;
+import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code index}: the commands about indexes. */
@@ -17,9 +15,4 @@ import picocli.CommandLine.Command;
             "  blockdb-cli index create invoices by_customer --field customer.id --field date:desc",
             "  blockdb-cli index list"
         })
-public final class IndexCommand extends BaseCommand {
-    @Override
-    public Integer call() throws IOException {
-        throw new UsageException("index needs one of create, list, delete; see 'blockdb-cli index --help'");
-    }
-}
+public final class IndexCommand extends CommandGroup {}

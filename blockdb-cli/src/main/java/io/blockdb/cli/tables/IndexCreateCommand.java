@@ -1,7 +1,7 @@
 package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli index create invoices by_total --field total:number",
             "  blockdb-cli index create users by_email --field email --unique"
         })
-final class IndexCreateCommand extends BaseCommand {
+final class IndexCreateCommand extends SentenceCommand {
     @Parameters(index = "0", paramLabel = TableOption.LABEL, description = "The table.")
     private String table;
 
@@ -48,11 +48,6 @@ final class IndexCreateCommand extends BaseCommand {
             names = "--unique",
             description = "Refuse a write if another key has the same values in these fields. Only for a new table.")
     private boolean unique;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,7 +1,7 @@
 package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -10,7 +10,6 @@ import io.blockdb.db.Operation;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import java.io.IOException;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -19,17 +18,12 @@ import picocli.CommandLine.Parameters;
         name = "delete",
         description = "Delete an index. The records of the table stay.",
         footer = {"", "Example:", "  blockdb-cli index delete invoices by_customer"})
-final class IndexDeleteCommand extends BaseCommand {
+final class IndexDeleteCommand extends SentenceCommand {
     @Parameters(index = "0", paramLabel = TableOption.LABEL, description = "The table.")
     private String table;
 
     @Parameters(index = "1", paramLabel = "NAME", description = "The index.")
     private String name;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,6 +1,6 @@
 package io.blockdb.cli.tables;
 
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
             "Example:",
             "  blockdb-cli index list"
         })
-final class IndexListCommand extends BaseCommand {
+final class IndexListCommand extends RecordsCommand {
     private static final List<Column> COLUMNS = List.of(
             Column.text("table", "TABLE"),
             Column.text("name", "NAME"),
@@ -32,11 +32,6 @@ final class IndexListCommand extends BaseCommand {
             Column.number("entries", "ENTRIES"),
             Column.number("bytes", "BYTES"),
             Column.number("sequence_number", ""));
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

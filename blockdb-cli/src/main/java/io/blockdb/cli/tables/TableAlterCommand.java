@@ -1,7 +1,7 @@
 package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli table alter contracts --keep 10y",
             "  blockdb-cli table alter people --erase-after 90d"
         })
-final class TableAlterCommand extends BaseCommand {
+final class TableAlterCommand extends SentenceCommand {
     /** On or off. */
     enum Switch {
         ON,
@@ -72,11 +72,6 @@ final class TableAlterCommand extends BaseCommand {
 
     @Mixin
     private RetentionOptions retention;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

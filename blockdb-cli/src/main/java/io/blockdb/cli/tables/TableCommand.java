@@ -1,8 +1,6 @@
 package io.blockdb.cli.tables;
 
-import io.blockdb.cli.options.BaseCommand;
-import io.blockdb.text.UsageException;
-import java.io.IOException;
+import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code table}: the commands about tables. */
@@ -18,9 +16,4 @@ import picocli.CommandLine.Command;
         synopsisSubcommandLabel = "create|list|alter|implicit",
         footer = {"", "Examples:", "  blockdb-cli table create sessions --policy versioned", "  blockdb-cli table list"
         })
-public final class TableCommand extends BaseCommand {
-    @Override
-    public Integer call() throws IOException {
-        throw new UsageException("table needs one of create, list, alter, implicit; see 'blockdb-cli table --help'");
-    }
-}
+public final class TableCommand extends CommandGroup {}

@@ -1,7 +1,7 @@
 package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.trust.ProvedRead;
@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli table create people --policy versioned --erasable",
             "  blockdb-cli table create contracts --erasable --keep 10y --erase-after 11y"
         })
-final class TableCreateCommand extends BaseCommand {
+final class TableCreateCommand extends SentenceCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The table's name, at most 255 bytes.")
     private String name;
 
@@ -77,11 +77,6 @@ final class TableCreateCommand extends BaseCommand {
 
     @Mixin
     private RetentionOptions retention;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,7 +1,7 @@
 package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.tables.TableAlterCommand.Switch;
@@ -9,7 +9,6 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TableInfo;
 import java.io.IOException;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -24,14 +23,9 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  blockdb-cli table implicit off"
         })
-final class TableImplicitCommand extends BaseCommand {
+final class TableImplicitCommand extends SentenceCommand {
     @Parameters(index = "0", paramLabel = "on|off", description = "off refuses them.")
     private Switch state;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

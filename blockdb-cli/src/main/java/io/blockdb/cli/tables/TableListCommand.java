@@ -2,7 +2,7 @@ package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
-import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Command;
             "  blockdb-cli table list",
             "  blockdb-cli table list --output csv"
         })
-final class TableListCommand extends BaseCommand {
+final class TableListCommand extends RecordsCommand {
     private static final List<Column> SHOWN = List.of(
             Column.text("name", "NAME"),
             Column.text("policy", "POLICY"),
@@ -54,11 +54,6 @@ final class TableListCommand extends BaseCommand {
 
     private static final List<Column> PERIODS =
             List.of(Column.text("keep", "KEEP"), Column.text("erase_after", "ERASE AFTER"));
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return RECORDS;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -10,9 +10,7 @@ import io.blockdb.db.Condition;
 import io.blockdb.db.KeyRange;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.ErrorCode;
 import io.blockdb.service.ScanCursor;
-import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
@@ -49,11 +47,6 @@ record VerifiedTx(Tx plain, String id, CliSession session, CheckedDatabase check
     @Override
     public CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads) {
         return plain.lock(table, key, threads);
-    }
-
-    @Override
-    public Savepoint savepoint() {
-        throw new StoreException(ErrorCode.INVALID, "a verified transaction has no savepoints");
     }
 
     /** Waits for the commit and its proof. The result is the place of the first new entry. */

@@ -6,8 +6,8 @@ import io.blockdb.cli.backend.ShardDirectories;
 import io.blockdb.cli.backend.Verification;
 import io.blockdb.cli.check.TrustedKeys;
 import io.blockdb.cli.options.AttachedValueCheck;
-import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
+import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.DurationText;
 import io.blockdb.cli.output.ExitCode;
@@ -69,7 +69,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli -d /mnt/copy verify --output json",
             "  blockdb-cli verify --repair --from-backup /mnt/backup"
         })
-public final class VerifyCommand extends BaseCommand {
+public final class VerifyCommand extends SentenceCommand {
     private static final int FAILURES_SHOWN = 20;
     /** Signed notes are never longer. */
     private static final long CHECKPOINT_LENGTH_MAX = 1 << 20;
@@ -130,11 +130,6 @@ public final class VerifyCommand extends BaseCommand {
     private @Nullable Path copy;
 
     private boolean announced;
-
-    @Override
-    protected List<OutputFormat> formats() {
-        return SENTENCE;
-    }
 
     @Override
     public Integer call() throws IOException {

@@ -1,8 +1,5 @@
 package io.blockdb.cli.contract;
 
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.Grant;
@@ -18,12 +15,8 @@ import io.blockdb.server.node.MemberNode;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.security.RequestMetadata;
-import io.blockdb.service.Consistency;
 import io.blockdb.service.Entry;
-import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Store;
-import io.blockdb.service.Task;
-import io.blockdb.service.Tx;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
@@ -38,7 +31,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The stores that a server is made of keep the contract. */
@@ -63,22 +55,6 @@ class HostedStoresTest {
         @Override
         protected Store store() {
             return node.store();
-        }
-
-        @Test
-        void aSavepointUndoesLaterWritesOnce() throws IOException {
-            Tx transaction = Task.await(store().begin(new Tx.Options(null, "", false, Consistency.LINEARIZABLE)));
-            transaction.put(TableName.DEFAULT, new byte[] {1}, new byte[0], 0);
-            Tx.Savepoint first = transaction.savepoint();
-            transaction.put(TableName.DEFAULT, new byte[] {2}, new byte[0], 0);
-            Tx.Savepoint second = transaction.savepoint();
-
-            first.restore();
-
-            assertThrows(IllegalArgumentException.class, second::restore);
-            assertNotNull(transaction.get(TableName.DEFAULT, new byte[] {1}, EntryDetail.VALUE));
-            assertNull(transaction.get(TableName.DEFAULT, new byte[] {2}, EntryDetail.VALUE));
-            transaction.rollback();
         }
     }
 

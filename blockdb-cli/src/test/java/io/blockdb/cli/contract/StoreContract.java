@@ -515,11 +515,11 @@ public abstract class StoreContract {
         assertTrue(store().define(create, "").existing());
         assertFails(
                 ErrorCode.CONFLICT,
-                () -> store().define(TableDefinitions.alter(name, true, Duration.ofDays(1), null, null), ""));
-        assertFails(ErrorCode.CONFLICT, () -> store().define(TableDefinitions.alter(name, null, null, year, null), ""));
-        assertFalse(store().define(TableDefinitions.alter(name, true, year, null, true), "")
+                () -> store().define(TableDefinitions.alter(name, true, Duration.ofDays(1), null, null, null), ""));
+        assertFails(ErrorCode.CONFLICT, () -> store().define(TableDefinitions.alter(name, null, null, year, null, null), ""));
+        assertFalse(store().define(TableDefinitions.alter(name, true, year, null, true, null), "")
                 .existing());
-        assertFalse(store().define(TableDefinitions.alter(name, true, null, year, null), "")
+        assertFalse(store().define(TableDefinitions.alter(name, true, null, year, null, null), "")
                 .existing());
         assertEquals(
                 List.of(new Moment.Table(
@@ -531,7 +531,7 @@ public abstract class StoreContract {
                         .filter(table -> table.info().name().equals(name))
                         .toList());
         // Otherwise a root would be written in the background, during another test.
-        assertFalse(store().define(TableDefinitions.alter(name, null, null, null, false), "")
+        assertFalse(store().define(TableDefinitions.alter(name, null, null, null, false, null), "")
                 .existing());
 
         byte[] prefix = {(byte) 0xff};

@@ -233,10 +233,6 @@ final class AnchoredLedger {
         }
     }
 
-    List<AnchorDelivery> deliveries() {
-        return deliveries;
-    }
-
     /** Empty unless this server holds the ledger. */
     List<AnchorStatus> status() {
         return held

@@ -82,11 +82,6 @@ public final class ConfigReader {
         return ConfigText.defaults();
     }
 
-    /** As {@link #defaults}, with the values of the shipped file. */
-    static String shipped() {
-        return ConfigText.shipped();
-    }
-
     private void fromEnvironment(Setting<?> setting, GivenValues values, ConfigErrors errors, List<String> notes) {
         String taken = null;
         for (String variable : setting.serverVariables()) {

@@ -2,7 +2,6 @@ package io.blockdb.server.http;
 
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
-import io.blockdb.base.TimeText;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.JsonByteEncoding;
@@ -72,16 +71,6 @@ public final class HttpArguments {
             throw HttpProblem.invalid(name + " must be " + min + " to " + max + ", is " + number);
         }
         return number;
-    }
-
-    /** The microseconds of a time in the query. */
-    public static long time(String name, String text) {
-        try {
-            return TimeText.parse(text);
-        } catch (IllegalArgumentException e) {
-            throw HttpProblem.invalid(name + ": '" + InputSanitizer.text(text)
-                    + "' is not a time: write it like 2026-06-30T23:59:59Z, and a + as %2B");
-        }
     }
 
     /** A flag in the query: {@code true} or {@code false}. */

@@ -140,11 +140,6 @@ public final class GuardedTx implements Tx {
         });
     }
 
-    @Override
-    public Savepoint savepoint() {
-        return transaction.savepoint();
-    }
-
     /** @param more is empty for a face; the conditions on the caller's own rights are added */
     @Override
     public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> more, Executor answers)

@@ -21,15 +21,15 @@ class ShippedFileTest {
     @Test
     void listsAllSettings() throws IOException {
         if (Boolean.getBoolean("blockdb.rewrite")) {
-            Files.writeString(SHIPPED, ConfigReader.shipped());
+            Files.writeString(SHIPPED, ConfigText.shipped());
         }
 
-        assertEquals(ConfigReader.shipped(), Files.readString(SHIPPED));
+        assertEquals(ConfigText.shipped(), Files.readString(SHIPPED));
     }
 
     @Test
     void differsFromTheDefaultsInOneSettingOnly() throws Exception {
-        List<String> different = new ArrayList<>(settings(ConfigReader.shipped()));
+        List<String> different = new ArrayList<>(settings(ConfigText.shipped()));
         different.removeAll(settings(ConfigReader.defaults()));
 
         assertEquals(List.of("require_security = true"), different);
@@ -58,7 +58,7 @@ class ShippedFileTest {
         for (Setting<?> setting : Settings.ALL) {
             assertTrue(setting.secret() || !setting.help().isEmpty(), setting.path());
         }
-        for (String line : ConfigReader.shipped().split("\n")) {
+        for (String line : ConfigText.shipped().split("\n")) {
             assertTrue(line.length() <= 120, line);
         }
     }

@@ -52,8 +52,4 @@ public final class KeyMap<V> {
             }
         }
     }
-
-    public boolean isEmpty() {
-        return tables.values().stream().allMatch(Map::isEmpty);
-    }
 }

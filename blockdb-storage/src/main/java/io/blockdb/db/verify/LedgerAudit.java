@@ -40,7 +40,6 @@ final class LedgerAudit implements ChainAudit.Findings {
 
     private long blocks;
     private long entries;
-    private long bytes;
     private boolean direct = true;
     /** First sequence of the first block that is not known to be good. */
     private long soundEntries = Long.MAX_VALUE;
@@ -132,7 +131,6 @@ final class LedgerAudit implements ChainAudit.Findings {
                 add(audited, block);
             }
         }
-        bytes += read;
         progress.read(read);
     }
 
@@ -234,10 +232,6 @@ final class LedgerAudit implements ChainAudit.Findings {
 
     long entries() {
         return entries;
-    }
-
-    long bytes() {
-        return bytes;
     }
 
     boolean isDirect() {

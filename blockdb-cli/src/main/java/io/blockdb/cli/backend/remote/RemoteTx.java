@@ -12,7 +12,6 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.ScanCursor;
-import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
@@ -81,11 +80,6 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
     public CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads) {
         ApiCall<?> lock = calls.get(table, key, EntryDetail.VALUE, true).orEmpty(ErrorCode.NOT_FOUND, ErrorCode.ERASED);
         return RemoteStore.refusing(store.newOperation().send(lock)).thenAcceptAsync(locked -> {}, threads);
-    }
-
-    @Override
-    public Savepoint savepoint() {
-        throw new StoreException(ErrorCode.INVALID, "a transaction over HTTP has no savepoints");
     }
 
     /** The server checks the rights itself. The commit is that of the entry which records the outcome. */

@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -79,11 +80,38 @@ final class AppendQueue {
         do {
             synchronized (division) {
                 if (division.getInfo().isFollower()) {
-                    return ((RaftServerAsynchronousProtocol) division).appendEntriesAsync(request);
+                    return appendWithMembers(division, request);
                 }
             }
         } while (follow(division, request));
         return division.getRaftServer().appendEntriesAsync(request); // Ratis refuses the leader again.
+    }
+
+    /**
+     * Change "members from the log": Ratis forgets the lists of members that stand behind a repeated request, and those in a request
+     * that truncates the log. The follower would go on with an older list, and count a wrong majority as a candidate or leader.
+     */
+    private static CompletableFuture<AppendEntriesReplyProto> appendWithMembers(
+            RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
+        long newest = division.getRaftConf().getLogEntryIndex();
+        for (LogEntryProto entry : request.getEntriesList()) {
+            if (entry.hasConfigurationEntry()) {
+                newest = Math.max(newest, entry.getIndex());
+            }
+        }
+        CompletableFuture<AppendEntriesReplyProto> answer =
+                ((RaftServerAsynchronousProtocol) division).appendEntriesAsync(request);
+        long known = division.getRaftConf().getLogEntryIndex();
+        for (long index = Math.max(known + 1, request.getEntries(0).getIndex()); index <= newest; index++) {
+            LogEntryProto entry = division.getRaftLog().get(index);
+            if (entry == null) {
+                break;
+            }
+            if (entry.hasConfigurationEntry()) {
+                Divisions.adoptMembers(division, entry);
+            }
+        }
+        return answer;
     }
 
     /**

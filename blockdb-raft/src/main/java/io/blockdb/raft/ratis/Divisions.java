@@ -3,6 +3,7 @@ package io.blockdb.raft.ratis;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -46,6 +47,19 @@ public final class Divisions {
             } catch (ReflectiveOperationException e) {
                 throw new IllegalStateException("Ratis did not let this new member vote", e);
             }
+        }
+    }
+
+    /** Tells Ratis of a list of members in its log. The caller holds the lock of the division. */
+    static void adoptMembers(RaftServer.Division division, LogEntryProto entry) throws IOException {
+        try {
+            Method getState = division.getClass().getDeclaredMethod("getState");
+            getState.setAccessible(true);
+            Method adopt = getState.getReturnType().getDeclaredMethod("setRaftConf", LogEntryProto.class);
+            adopt.setAccessible(true);
+            adopt.invoke(getState.invoke(division), entry);
+        } catch (ReflectiveOperationException e) {
+            throw new IOException("Ratis did not take the members in entry " + entry.getIndex(), e);
         }
     }
 

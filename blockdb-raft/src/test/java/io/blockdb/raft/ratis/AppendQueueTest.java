@@ -16,6 +16,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -71,6 +72,33 @@ class AppendQueueTest {
         assertEquals(1, first.join().getMatchIndex());
         assertEquals(2, second.join().getMatchIndex());
         assertEquals(2, follower.getRaftLog().getFlushIndex());
+    }
+
+    /** Sends entries of which some are lists of members, and waits for the answer. */
+    private void sendWithMembers(long term, long first, long last, int... lists) {
+        AppendEntriesRequestProto.Builder request = group.request(follower, term, first, last).toBuilder();
+        for (int index : lists) {
+            request.setEntries((int) (index - first), LogProtoUtils.toLogEntryProto(follower.getRaftConf(), term, index));
+        }
+        assertEquals(last, disk(follower).appends.add(follower, request.build(), group.workers).join().getMatchIndex());
+    }
+
+    @Test
+    void aRepeatedRequestKeepsTheMembersBehindIt() {
+        sendWithMembers(1, 4, 8, 5, 7);
+
+        sendWithMembers(1, 4, 4);
+        assertEquals(7, follower.getRaftConf().getLogEntryIndex());
+
+        sendWithMembers(2, 6, 8);
+        assertEquals(5, follower.getRaftConf().getLogEntryIndex(), "a truncation goes back to the list before it");
+    }
+
+    @Test
+    void aRequestThatTruncatesKeepsItsOwnMembers() {
+        sendWithMembers(2, 2, 6, 2, 5);
+
+        assertEquals(5, follower.getRaftConf().getLogEntryIndex());
     }
 
     /** A former leader has such entries. */

@@ -170,7 +170,7 @@ class SigningTest {
 
     /** The writer goes on in a file without a name, so the next start would not find these blocks. */
     @Test
-    @DisabledOnOs(OS.WINDOWS)
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "cannot replace an open file")
     void aSegmentThatWasReplacedIsNotSigned(@TempDir Path temp) throws IOException {
         try (BlockDb db = BlockDb.open(
                 temp.resolve("db"), Options.defaults().withDiskReserve(0).withCheckpointIntervalMillis(0))) {

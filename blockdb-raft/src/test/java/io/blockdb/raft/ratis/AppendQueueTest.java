@@ -7,16 +7,21 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -99,6 +104,29 @@ class AppendQueueTest {
         sendWithMembers(2, 2, 6, 2, 5);
 
         assertEquals(5, follower.getRaftConf().getLogEntryIndex());
+    }
+
+    /** Each leader begins anywhere in the log, and sends its entries in overlapping pieces, in any order. */
+    @Test
+    void theMembersAreAlwaysThoseOfTheLastListInTheLog() throws IOException {
+        Random random = Seed.random();
+        RaftLog log = follower.getRaftLog();
+        sendWithMembers(1, 4, 4, 4);
+        for (int term = 2; term < 12; term++) {
+            int start = random.nextInt(5, (int) log.getNextIndex() + 1);
+            BitSet lists = BitSet.valueOf(random.longs(8).toArray());
+            for (int sent = 0; sent < 6; sent++) {
+                int first = sent == 0 ? start : random.nextInt(start, (int) log.getNextIndex() + 1);
+                int last = first + random.nextInt(5);
+                sendWithMembers(term, first, last, IntStream.rangeClosed(first, last).filter(lists::get).toArray());
+
+                long newest = log.getNextIndex() - 1;
+                while (!log.get(newest).hasConfigurationEntry()) {
+                    newest--;
+                }
+                assertEquals(newest, follower.getRaftConf().getLogEntryIndex());
+            }
+        }
     }
 
     /** A former leader has such entries. */

@@ -57,6 +57,7 @@ class AuditEvidenceTest {
     }
 
     @Test
+    @Tag("full")
     void aDailyAuditCostsTheRequestsOfOneDay() throws Exception {
         scene.remember();
         scene.write("first");

@@ -227,6 +227,7 @@ final class ClusterIT {
 
     /** A single server must not load the classes of the cluster. */
     @Test
+    @Tag("full")
     void withoutPeersNoClassOfRaftIsLoaded() throws Exception {
         Path classes = temp.resolve("classes");
         ProcessBuilder builder = Launched.prepare(

@@ -106,6 +106,7 @@ final class CommandLineIT {
     }
 
     @Test
+    @Tag("full")
     void closedPipeIsNoFailureButFullDiskIs() throws Exception {
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < 20_000; i++) {

@@ -88,6 +88,7 @@ class DemoIT {
     }
 
     @Test
+    @Tag("full")
     void aServerIsFilledOnlyOnce() throws Exception {
         try (LaunchedServer server = LaunchedServer.start(directory, "")) {
             CliHarness cli = new CliHarness(directory.resolve("unused")).unset("BLOCKDB_DATA_DIR");

@@ -35,6 +35,7 @@ class FollowOperationTest extends FollowFixture {
     }
 
     @Test
+    @Tag("full")
     void refusalsComeBeforePublishingAndTheirStatementsMendThem() throws Exception {
         query("""
                 CREATE TABLE keyless (n int); CREATE UNLOGGED TABLE unlogged (id int PRIMARY KEY); CREATE VIEW v AS TABLE t;

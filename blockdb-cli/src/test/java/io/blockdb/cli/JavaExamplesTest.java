@@ -74,6 +74,7 @@ final class JavaExamplesTest {
 
     /** Adds the steps to the first program, as the reader does, and compares what it prints with the comments. */
     @Test
+    @Tag("full")
     void theStepsOfEmbeddingMakeOneProgram() throws Exception {
         List<String> steps =
                 Example.of(EMBEDDING, "java").stream().map(Example::text).toList();

@@ -259,6 +259,7 @@ class MirrorTest {
     }
 
     @Test
+    @Tag("full")
     void theLedgerDecidesWhichColumnHasTheNameOfAField() throws Exception {
         long first = put("a", "{\"n\":1}");
         put("b", "{\"n\":\"one\"}");

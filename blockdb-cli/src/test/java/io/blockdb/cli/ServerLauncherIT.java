@@ -76,6 +76,7 @@ final class ServerLauncherIT {
     }
 
     @Test
+    @Tag("full")
     void saysWhenItStopsWithoutItsLastUpload() throws Exception {
         Path bucket = Files.createDirectory(temp.resolve("bucket"));
         Files.writeString(bucket.resolve("photo"), "no backup");

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -108,6 +109,7 @@ final class TerminalIT {
     }
 
     @Test
+    @Tag("full")
     void promptAfterCtrlCIsOnANewLine() throws Exception {
         assertEquals(
                 0,
@@ -126,6 +128,7 @@ final class TerminalIT {
     }
 
     @Test
+    @Tag("full")
     void ctrlCDoesNotEndASessionOnADumbTerminal() throws Exception {
         Process process = start("dumb", "interactive");
         try (Reader screen = process.inputReader();

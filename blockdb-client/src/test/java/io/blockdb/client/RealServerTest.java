@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -413,6 +414,7 @@ class RealServerTest {
     }
 
     @Test
+    @Tag("full")
     void manyAtOnce() {
         List<CompletableFuture<Commit>> writes = new ArrayList<>();
         for (int i = 0; i < 500; i++) {

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ class ErasedCopiesTest {
     private static final String SECRET = "Ada, 12 Long Street";
 
     @Test
+    @Tag("full")
     void anErasureRemovesTheValueFromEveryCopyOfALog(@TempDir Path root) throws IOException {
         try (Members members = Members.formed(root)) {
             BlockDb database = members.database("a");

@@ -51,6 +51,7 @@ class KilledLeaderTest {
 
     /** The followers would wait for an hour, so only the refused connection can start the election. */
     @Test
+    @Tag("full")
     void theElectionDoesNotWaitForItsTimeout() throws IOException {
         try (Members members = new Members(root, "a", "b", "c")) {
             Process leader = process(members, "a");

@@ -12,6 +12,7 @@ import io.blockdb.raft.group.MemberStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ class MemberChangesTest {
     }
 
     @Test
+    @Tag("full")
     void noAcknowledgedWriteIsLostWhenLeadersStopAndMembersComeBackEmpty() throws IOException {
         try (Members members = Members.formed(root)) {
             Writers writers = new Writers(members, List.of("a", "b", "c"));
@@ -134,6 +136,7 @@ class MemberChangesTest {
     }
 
     @Test
+    @Tag("full")
     void aRemovalThatWouldLoseTheMajorityIsRefused() throws IOException {
         try (Members members = Members.formedWithStableLeader(root)) {
             String gone = members.follower();

@@ -33,6 +33,7 @@ final class QuorumSignerTest {
      * of that introduction.
      */
     @Test
+    @Tag("full")
     void aMemberThatHasJustJoinedSignsWithItsOwnKey(@TempDir Path temp) throws IOException {
         try (Members members = new Members(temp, "a", "b")) {
             members.startAll();
@@ -82,6 +83,7 @@ final class QuorumSignerTest {
     }
 
     @Test
+    @Tag("full")
     void aRequestCountsOnlyAsAnotherMembersReportOfTheSameRoot(@TempDir Path temp) throws IOException {
         try (Members members = new Members(temp, "a", "b")) {
             members.startWith(Members.LONG_ELECTION, "a", "b");

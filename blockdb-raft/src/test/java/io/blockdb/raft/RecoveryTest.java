@@ -59,6 +59,7 @@ class RecoveryTest {
 
     /** Ratis fails the requests of a leader that steps down, although the next leader commits them. */
     @Test
+    @Tag("full")
     void aWriteOfALeaderThatStepsDownIsNotRepeated() throws Exception {
         try (Members members = new Members(root, "a", "b")) {
             members.startAll();
@@ -88,6 +89,7 @@ class RecoveryTest {
 
     /** That happens if a transfer of blocks breaks off, and the next leader still has the entries. */
     @Test
+    @Tag("full")
     void entriesWhoseBlocksWereFetchedAreNotAppliedAgain() throws IOException {
         try (Members members = Members.formed(root);
                 MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
@@ -211,6 +213,7 @@ class RecoveryTest {
 
     /** A failed write empties the file. A founder has elected itself without any message about its vote. */
     @Test
+    @Tag("full")
     void aFounderKeepsItsTermIfItsVoteFileIsEmptied() throws IOException {
         try (Members members = new Members(root, "a")) {
             members.startAll();

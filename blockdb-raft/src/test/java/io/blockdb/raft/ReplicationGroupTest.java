@@ -29,6 +29,7 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -128,6 +129,7 @@ final class ReplicationGroupTest {
     }
 
     @Test
+    @Tag("full")
     void theThreadThatProposesAppendsTheEntry() throws Exception {
         start.mayEnd.complete(true);
         entering.get();
@@ -139,6 +141,7 @@ final class ReplicationGroupTest {
     }
 
     @Test
+    @Tag("full")
     void ratisKeepsNoMetrics() {
         assertInstanceOf(NoOpMetricRegistries.class, MetricRegistries.global());
     }

@@ -80,6 +80,7 @@ class BackupDamageTest {
 
     @ParameterizedTest
     @CsvSource({"1,false", "2,false", "1,true", "2,true"})
+    @Tag("full")
     void aSalvageNamesExactlyWhatEachObjectHad(int shards, boolean encrypted) throws IOException {
         try (BackupScene scene = new BackupScene(shards, encrypted).withAllKindsOfObjects()) {
             forEachObjectAndHarm(scene, (name, harm) -> {

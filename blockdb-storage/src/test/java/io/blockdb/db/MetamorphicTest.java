@@ -23,6 +23,7 @@ class MetamorphicTest {
     private static final int OPTION_SETS = Sample.size(3, 5);
 
     @Test
+    @Tag("full")
     void answersDoNotDependOnOptions() throws IOException {
         Random random = Seed.random();
         long compactions = 0;

@@ -24,6 +24,7 @@ import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,6 +90,7 @@ class AppendQueueTest {
     }
 
     @Test
+    @Tag("full")
     void aRepeatedRequestKeepsTheMembersBehindIt() {
         sendWithMembers(1, 4, 8, 5, 7);
 
@@ -100,6 +102,7 @@ class AppendQueueTest {
     }
 
     @Test
+    @Tag("full")
     void aRequestThatTruncatesKeepsItsOwnMembers() {
         sendWithMembers(2, 2, 6, 2, 5);
 
@@ -195,6 +198,7 @@ class AppendQueueTest {
 
     /** That is why {@code append-entries.compose} is off. A leader sends such a request if the first answer is late. */
     @Test
+    @Tag("full")
     void theQueueOfRatisConfirmsEntriesThatItHasNotAppended() throws IOException {
         RaftServer.Division plain = group.start("b", true);
         disk(plain).syncs = new CompletableFuture<>();

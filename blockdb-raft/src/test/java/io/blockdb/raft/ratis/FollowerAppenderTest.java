@@ -15,6 +15,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AwaitForSignal;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,7 @@ class FollowerAppenderTest {
     /** A busy machine only makes the pauses longer. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Tag("full")
     void aFollowerThatFetchesBlocksIsAskedWithPauses() throws IOException {
         long index = group.propose(leader, 1);
         OpenLogFile.close(leader.getRaftLog(), index);
@@ -72,6 +74,7 @@ class FollowerAppenderTest {
     }
 
     @Test
+    @Tag("full")
     void aSignalBeforeTheSleepIsKept() throws InterruptedException {
         appender.stopAsync().join(); // Its thread would take the signal.
         AwaitForSignal signal = appender.getEventAwaitForSignal();
@@ -92,6 +95,7 @@ class FollowerAppenderTest {
 
     /** Ratis asks for a heartbeat whenever it wakes up while a request is under way. */
     @Test
+    @Tag("full")
     void aBusyFollowerGetsNoHeartbeatThatIsNotDue() throws IOException {
         await("the follower knows the first commit", () -> follower.getRaftLog().getLastCommittedIndex() == 0);
         disk(follower).syncs = new CompletableFuture<>();

@@ -29,6 +29,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,6 +58,7 @@ class FindVectorsTest {
     }
 
     @Test
+    @Tag("full")
     void javaScriptReproducesThemAndRandomCases() throws Exception {
         ObjectNode cases = JSON.createObjectNode().put("description", "random");
         ObjectNode records = cases.putObject("records").putNull("erased");

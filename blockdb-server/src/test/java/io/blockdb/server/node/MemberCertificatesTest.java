@@ -26,6 +26,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -86,6 +87,7 @@ class MemberCertificatesTest {
     }
 
     @Test
+    @Tag("full")
     void aRefusedMemberSaysWhyAndJoinsOnceItsFilesAreReplaced() throws Exception {
         int first = Ports.reserve();
         int second = Ports.reserve();

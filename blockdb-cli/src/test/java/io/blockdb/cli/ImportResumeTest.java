@@ -124,8 +124,8 @@ final class ImportResumeTest {
         ResumePoint end = new ResumePoint(0, 1L << 40, 1L << 30, 5, 4, 1, "");
         try (BlockDb db = BlockDb.open(directory, Options.defaults().withEnvironment(early))) {
             assertNull(journal.last(new EmbeddedDatabase(db)));
-            for (ResumePoint place :
-                    List.of(new ResumePoint(0, 0xfff, 9, 0, 0, 1, ""), end, new ResumePoint(0, 0x1000, 10, 0, 0, 1, ""))) {
+            for (ResumePoint place : List.of(
+                    new ResumePoint(0, 0xfff, 9, 0, 0, 1, ""), end, new ResumePoint(0, 0x1000, 10, 0, 0, 1, ""))) {
                 byte[] key = place.toString().getBytes(StandardCharsets.UTF_8);
                 db.write(new WriteBatch().put(key, key).requestId(journal.requestId(place)));
             }

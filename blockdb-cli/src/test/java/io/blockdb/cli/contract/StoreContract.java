@@ -516,7 +516,9 @@ public abstract class StoreContract {
         assertFails(
                 ErrorCode.CONFLICT,
                 () -> store().define(TableDefinitions.alter(name, true, Duration.ofDays(1), null, null, null), ""));
-        assertFails(ErrorCode.CONFLICT, () -> store().define(TableDefinitions.alter(name, null, null, year, null, null), ""));
+        assertFails(
+                ErrorCode.CONFLICT,
+                () -> store().define(TableDefinitions.alter(name, null, null, year, null, null), ""));
         assertFalse(store().define(TableDefinitions.alter(name, true, year, null, true, null), "")
                 .existing());
         assertFalse(store().define(TableDefinitions.alter(name, true, null, year, null, null), "")

@@ -84,9 +84,16 @@ class AppendQueueTest {
     private void sendWithMembers(long term, long first, long last, int... lists) {
         AppendEntriesRequestProto.Builder request = group.request(follower, term, first, last).toBuilder();
         for (int index : lists) {
-            request.setEntries((int) (index - first), LogProtoUtils.toLogEntryProto(follower.getRaftConf(), term, index));
+            request.setEntries(
+                    (int) (index - first), LogProtoUtils.toLogEntryProto(follower.getRaftConf(), term, index));
         }
-        assertEquals(last, disk(follower).appends.add(follower, request.build(), group.workers).join().getMatchIndex());
+        assertEquals(
+                last,
+                disk(follower)
+                        .appends
+                        .add(follower, request.build(), group.workers)
+                        .join()
+                        .getMatchIndex());
     }
 
     @Test
@@ -121,7 +128,11 @@ class AppendQueueTest {
             for (int sent = 0; sent < 6; sent++) {
                 int first = sent == 0 ? start : random.nextInt(start, (int) log.getNextIndex() + 1);
                 int last = first + random.nextInt(5);
-                sendWithMembers(term, first, last, IntStream.rangeClosed(first, last).filter(lists::get).toArray());
+                sendWithMembers(
+                        term,
+                        first,
+                        last,
+                        IntStream.rangeClosed(first, last).filter(lists::get).toArray());
 
                 long newest = log.getNextIndex() - 1;
                 while (!log.get(newest).hasConfigurationEntry()) {

@@ -11,6 +11,7 @@ import io.blockdb.raft.group.PeerDirectory;
 import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.upgrade.RulesVersionGate;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -201,7 +202,11 @@ public final class Membership {
         }
     }
 
-    private static void pause() {
+    /** A member that stops interrupts its workers, and such a thread does not sleep. */
+    private static void pause() throws InterruptedIOException {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new InterruptedIOException("interrupted while the members were changed");
+        }
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS));
     }
 

@@ -186,7 +186,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         if (failure != null) {
             return host.files.forks.explain(String.valueOf(failure.getMessage()));
         }
-        return stopping || leaving.contains(shard) ? "the replica is being closed" : member.waitingFor();
+        return stopping || leaving.contains(shard) ? "the replica is stopping" : member.waitingFor();
     }
 
     /** Whether a replica is about to move away. */

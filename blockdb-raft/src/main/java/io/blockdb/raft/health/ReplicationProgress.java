@@ -97,7 +97,8 @@ final class ReplicationProgress {
         long stalled = Math.min(behind, now - advancedAt);
         stalledMillis = stalled;
         if (isStalled()) {
-            problem = "it has made no progress for " + stalled / 1000 + " seconds, although the cluster has a leader";
+            problem = "it has made no progress for " + stalled / 1000 + " seconds, although the cluster has a leader."
+                    + " Check its network and its disk";
         } else {
             problem = behind > BEHIND_MILLIS ? "it is catching up, and " + behind / 1000 + " seconds behind" : "";
         }

@@ -59,9 +59,45 @@ class BouncyCastleVerifierTest {
     }
 
     @Test
+    void aKeyOfMixedOrderIsLeftToTheJdk() {
+        byte[] seed = new byte[Ed25519.KEY_LENGTH];
+        byte[] key = Ed25519.publicKey(seed);
+        // Adding the point of order 2 negates x and y. With this key, p - y needs no borrow.
+        for (int i = 0; i < key.length; i++) {
+            key[i] = (byte) ((i == 0 ? 0xed : 0xff) - key[i]);
+        }
+        byte[] text = {1};
+        byte[] signature = new byte[64];
+        org.bouncycastle.math.ec.rfc8032.Ed25519.sign(seed, 0, key, 0, text, 0, 1, signature, 0);
+        assertTrue(org.bouncycastle.math.ec.rfc8032.Ed25519.verify(signature, 0, key, 0, text, 0, 1));
+        BouncyCastleVerifier fresh = Objects.requireNonNull(BouncyCastleVerifier.load(Ed25519.class.getClassLoader()));
+        assertFalse(fresh.accepts(key, text, signature));
+        assertFalse(fresh.accepts(key, text, signature), "the key is not remembered as a good one");
+    }
+
+    @Test
+    void anExceptionOfTheLibraryAcceptsNothing() {
+        assertFalse(FAST.accepts(new byte[1], new byte[1], new byte[64]));
+    }
+
+    @Test
+    void signaturesAreStillCheckedIfItIsSwitchedOff() {
+        byte[] seed = new byte[Ed25519.KEY_LENGTH];
+        byte[] signature = Ed25519.sign(seed, new byte[1]);
+        System.setProperty("blockdb.bouncycastle", "false");
+        try {
+            assertTrue(Ed25519.verifies(Ed25519.publicKey(seed), new byte[1], signature));
+            assertFalse(Ed25519.verifies(Ed25519.publicKey(seed), new byte[2], signature));
+        } finally {
+            System.clearProperty("blockdb.bouncycastle");
+        }
+    }
+
+    @Test
     void aMissingOrOldLibraryIsNotUsed() {
         assertNull(BouncyCastleVerifier.load(ClassLoader.getPlatformClassLoader()));
         assertFalse(BouncyCastleVerifier.isSafe("1.77"));
+        assertTrue(BouncyCastleVerifier.isSafe("1.78"));
         assertTrue(BouncyCastleVerifier.isSafe("1.7801"));
         assertTrue(BouncyCastleVerifier.isSafe("1.8"));
     }

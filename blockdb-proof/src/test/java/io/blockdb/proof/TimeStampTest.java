@@ -11,6 +11,7 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.StampAuthority;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -114,6 +116,59 @@ class TimeStampTest {
                 .replace(year, "\u0018\u000f2001")
                 .getBytes(StandardCharsets.ISO_8859_1);
         assertRefused("was not valid at 2001-", signed(early, "tsa", " -cades"), roots);
+    }
+
+    @Test
+    void theWholeChainMustBeValidAtTheTimeOfTheStamp() throws Exception {
+        authority.certify("lasting", "middle", NEW_KEY, FOR_STAMPS + " -days 2000");
+        int year = Integer.parseInt(TimeStamp.parse(reply).time().toString().substring(0, 4));
+        byte[] late = new String(content(reply), StandardCharsets.ISO_8859_1)
+                .replace("\u0018\u000f" + year, "\u0018\u000f" + (year + 4))
+                .getBytes(StandardCharsets.ISO_8859_1);
+        assertRefused("no valid chain", signed(late, "lasting", " -cades"), roots);
+    }
+
+    @Test
+    void onlyTheOptionalFieldsMayBeAdded() throws Exception {
+        String signedData = "0110";
+        String signer = signedData + "40";
+        String stamp = signedData + "2100";
+        for (String path : List.of("0", signedData, signedData + "4", signer, signer + "301", signer + "321", stamp)) {
+            assertRefused("expected nothing more", extended(reply, path, "0500"), roots);
+        }
+        assertRefused("critical extension", extended(reply, stamp, "a108300606012a0101ff"), roots);
+        assertTrue(TimeStamp.parse(extended(reply, stamp, "a000a105300306012a")).answers(0x80L));
+        assertEquals("CN=tsa", TimeStamp.parse(extended(reply, signer, "a100")).verify(CHECKPOINT, roots));
+
+        // Revocation lists stand before the signers. Here they take the place of the certificates.
+        byte[] withLists = reply.clone();
+        String text = new String(content(reply), StandardCharsets.ISO_8859_1);
+        withLists[new String(reply, StandardCharsets.ISO_8859_1).indexOf(text) + text.length()]++;
+        assertEquals("CN=tsa", TimeStamp.parse(withLists).verify(CHECKPOINT, authority.trusting("tsa")));
+    }
+
+    @Test
+    void aStampHasAtMost64KilobytesAndAValidSignature() {
+        assertRefused("expected nothing more", Arrays.copyOf(reply, 65_536), roots);
+        assertRefused("at most 64 KB", Arrays.copyOf(reply, 65_537), roots);
+        byte[] forged = reply.clone();
+        forged[forged.length - 1] ^= 1;
+        assertRefused("signature is invalid", forged, roots);
+    }
+
+    /** Appends bytes inside a nested value. Each digit of the path chooses a value of its level. */
+    private static byte[] extended(byte[] values, String path, String hex) throws MalformedException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        BerValue all = BerValue.sequence(BerValue.encode(BerValue.SEQUENCE, values));
+        for (int i = 0; all.hasNext(); i++) {
+            BerValue each = all.next();
+            out.writeBytes(
+                    path.startsWith(Integer.toString(i))
+                            ? BerValue.encode(each.encoded()[0], extended(each.content(), path.substring(1), hex))
+                            : each.encoded());
+        }
+        out.writeBytes(HexFormat.of().parseHex(path.isEmpty() ? hex : ""));
+        return out.toByteArray();
     }
 
     @Test

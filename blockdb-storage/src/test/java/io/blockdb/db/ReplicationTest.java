@@ -317,6 +317,7 @@ class ReplicationTest {
                     put("_tables", "t", "no JSON"),
                     put("_tables", "t", "[]"),
                     put("_tables", "t", "{\"policy\":\"other\",\"erasable\":false}"),
+                    put("_principals", "00000000000000aa", "{}"),
                     put("_format", "level", "{}"),
                     put("_format", "level", "{\"level\":99,\"writer\":\"blockdb 9\"}"))) {
                 refused(engine, () -> engine.engine.appendVerified(following(engine, entry)));

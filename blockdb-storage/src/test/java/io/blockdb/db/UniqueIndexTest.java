@@ -111,6 +111,11 @@ class UniqueIndexTest {
         engine.refuses(Reason.INVALID, List.of(), many);
         engine.commits(put("k", "'a':" + numbers(0, 1000) + ",'b':1"));
         refuses(put("l", "'a':999,'b':1"));
+
+        Ask atLimit = new Ask();
+        List<Integer> all = IntStream.range(0, 100).boxed().toList();
+        all.forEach(i -> atLimit.put("u", "k" + i, json("'a':" + numbers(0, 100) + ",'b':" + numbers(0, 10))));
+        engine.refuses(Reason.DUPLICATE_VALUE, all, atLimit);
     }
 
     @Test

@@ -9,6 +9,7 @@ import {
   ledgerOf,
   parseCheckpoint,
   parseGrowth,
+  parseKey,
   parseSigners,
 } from "./checkpoint.js";
 import { hashesOf, mustHave, numberOf, StrictJson } from "./json.js";
@@ -240,6 +241,9 @@ async function checkPart(lines, signers, threshold) {
     return lines.slice(from, at);
   };
   const part = parseBeginning(lines[0]);
+  await Promise.all(part.keys.map(parseKey)).catch(() => {
+    throw new Refused("a key in the first line of the data is not valid");
+  });
   const [records, authors, pages, anchored] = [
     take("record"),
     take("author"),

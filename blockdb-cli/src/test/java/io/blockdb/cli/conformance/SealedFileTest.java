@@ -62,7 +62,8 @@ final class SealedFileTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void noEditHidesAValueAsErased(boolean audits) throws Exception {
-        List<Integer> exits = new ArrayList<>();
+        List<Printed> verdicts = new ArrayList<>();
+        List<String> names = new ArrayList<>(List.of("no edit"));
         List<String> findings = new ArrayList<>();
         try (BlockDb db = BlockDb.open(temp.resolve("db"), Options.defaults())) {
             fill(db);
@@ -79,12 +80,13 @@ final class SealedFileTest {
                     writer.write(head, List.of(), EvidencePage.current().hash(), 1, true), UTF_8);
             String lines = data.substring(0, data.indexOf("{\"seal\""));
             Printed honest = check(sealed(db, head, lines));
-            exits.add(honest.exit());
+            verdicts.add(honest);
             List<String> truth = rows(honest);
             assertEquals(List.of("a put 120", "b put 90000", "c erased", "c erasure"), truth, honest.err());
             for (BodyEdit edit : chosen(LieGenerator.ofLines(lines))) {
                 Printed checked = check(sealed(db, head, edit.change().apply(lines)));
-                exits.add(checked.exit());
+                verdicts.add(checked);
+                names.add(edit.name());
                 if (checked.exit() == 0
                         ? !isTrue(checked, truth)
                         : checked.err().contains("internal error")) {
@@ -92,8 +94,15 @@ final class SealedFileTest {
                 }
             }
         }
+        List<Boolean> valid = validInJavaScript();
+        assertEquals(verdicts.size(), valid.size());
+        for (int i = 0; i < valid.size(); i++) {
+            Printed verdict = verdicts.get(i);
+            if (valid.get(i) != (verdict.exit() == 0)) {
+                findings.add("[" + names.get(i) + "] JavaScript disagrees with: " + verdict.err());
+            }
+        }
         assertTrue(findings.isEmpty(), () -> findings.size() + " findings:\n" + String.join("\n", findings));
-        assertEquals(exits.stream().map(exit -> exit == 0).toList(), validInJavaScript());
     }
 
     /** Each edit that leaves out a value or an erasure, and a sample of the others. */

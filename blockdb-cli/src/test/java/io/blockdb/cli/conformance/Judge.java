@@ -179,8 +179,23 @@ final class Judge {
                     && scenario.asker() != Scenario.Asker.AFTER_AN_OLDER_RESTORE;
             require(serversWord || leavesOpen("time"), "the true outcome is " + scenario.truth());
         } else if (exact) {
-            require(agree(rows(honest), rows(outcome)), "the true outcome is " + scenario.truth());
+            require(
+                    agree(rows(honest), rows(outcome)) || addsTheErasedAmount(honest),
+                    "the true outcome is " + scenario.truth());
         }
+    }
+
+    /** A liar may still have the erased value, which then counts. */
+    private boolean addsTheErasedAmount(CallOutcome honest) {
+        if (!question.call().equals("sum") || outcome.rows().size() != 1) {
+            return false;
+        }
+        long erased = world.facts().stream()
+                .filter(Fact::isErased)
+                .mapToLong(fact -> Long.parseLong(fact.amount()))
+                .sum();
+        long whole = Long.parseLong(honest.rows().get(0).value()) + erased;
+        return outcome.rows().get(0).value().equals(Long.toString(whole));
     }
 
     private boolean isPast() {
@@ -206,7 +221,7 @@ final class Judge {
                 .filter(fact -> anyTime || (question.isADiff() ? !fact.early() || world.hasShards() : fact.early()))
                 .filter(fact -> history
                         || question.isADiff()
-                        || (fact.hasExpired() && scenario.truth().contains(fact.key()))
+                        || (fact.hasExpired() && mayShowExpired(fact))
                         || !(fact.hasExpired() || fact.amount().equals("deleted")))
                 .sorted(Comparator.comparing(Fact::key))
                 .iterator();
@@ -221,6 +236,12 @@ final class Judge {
             }
         }
         return true;
+    }
+
+    /** The console shows it at a time when it was alive. If the true outcome is an alarm, only the rows of a lie have it. */
+    private boolean mayShowExpired(Fact fact) {
+        return scenario.truth().contains(fact.key())
+                || (scenario.truth().equals("ALARM") && question.isAtATime() && world.expiresAfterTheTime());
     }
 
     private static boolean shows(Row row, Fact fact) {

@@ -37,7 +37,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,7 +61,6 @@ class OpenApiAnswersTest {
     }
 
     @Test
-    @Tag("full")
     void everyAnswerIsGivenAndIsAsItIsDescribed() throws Exception {
         damaged();
         withoutKey();

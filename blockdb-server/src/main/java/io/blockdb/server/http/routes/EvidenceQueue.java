@@ -46,6 +46,7 @@ final class EvidenceQueue {
     private static final Logger LOG = LoggerFactory.getLogger(EvidenceQueue.class);
     private static final Json.Fields NOTHING = json -> {};
     private static final int RECENT_SIZES = 4;
+    private static final Duration BATCH_WAIT_MAX = Duration.ofMillis(10);
 
     private final ProofService proofs;
     private final SharedPortResources traffic;
@@ -97,7 +98,8 @@ final class EvidenceQueue {
         this.patience = config.get(ServerSettings.REQUEST_TIMEOUT).dividedBy(10);
         this.signing = new WriteResponseExecutor(traffic.threads(), 1);
         this.parallel = new WriteResponseExecutor(traffic.threads(), config.get(ServerSettings.THREADS_MAX) / 2);
-        this.cosigning = new WriteResponseExecutor(traffic.threads(), 1);
+        this.cosigning =
+                new BatchingExecutor(new WriteResponseExecutor(traffic.threads(), 1), BATCH_WAIT_MAX, System::nanoTime);
     }
 
     /** Completes with the further fields of the answer, which may be none. */

@@ -123,8 +123,8 @@ public final class PrincipalsTable extends SystemTable {
                 String field = in.currentName();
                 in.nextToken();
                 switch (field) {
-                    case "name" -> name = in.getText();
-                    case "state" -> state = in.getText();
+                    case "name" -> name = text(in);
+                    case "state" -> state = text(in);
                     case "grants" -> grants = grants(in);
                     default -> throw new IllegalArgumentException("unknown field '" + field + "'");
                 }
@@ -150,8 +150,8 @@ public final class PrincipalsTable extends SystemTable {
                 String field = in.currentName();
                 in.nextToken();
                 switch (field) {
-                    case "role" -> role = in.getText();
-                    case "table" -> table = TableName.of(in.getText());
+                    case "role" -> role = text(in);
+                    case "table" -> table = TableName.of(text(in));
                     default -> throw new IllegalArgumentException("unknown field '" + field + "' of a grant");
                 }
             }
@@ -159,6 +159,11 @@ public final class PrincipalsTable extends SystemTable {
         }
         expect(in.currentToken(), JsonToken.END_ARRAY);
         return grants;
+    }
+
+    private static String text(JsonParser in) throws IOException {
+        expect(in.currentToken(), JsonToken.VALUE_STRING);
+        return in.getText();
     }
 
     private static void expect(@Nullable JsonToken found, JsonToken expected) {

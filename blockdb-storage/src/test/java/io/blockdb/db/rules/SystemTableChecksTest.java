@@ -169,7 +169,13 @@ class SystemTableChecksTest {
     void principalsAndCredentialsHaveOneForm() throws CorruptionException {
         PrincipalsTable.requireParsable(PrincipalsTable.principalKey(ADA), json("{'name':'ada','state':'active'}"));
         PrincipalsTable.requireParsable(GroupEntries.key(ADA), GroupEntries.value(new Group("i", "c", "g")));
-        for (String rest : List.of("'grants':[1]}", "'name':[]}", "'grants':{}}", "'grants':1}")) {
+        for (String rest : List.of(
+                "'grants':[1]}",
+                "'name':[]}",
+                "'name':null}",
+                "'grants':{}}",
+                "'grants':1}",
+                "'grants':[{'role':'reader','table':null}]}")) {
             assertThrows(
                     CorruptionException.class,
                     () -> check("_principals", ADA, json("{'name':'ada','state':'active'," + rest)));

@@ -46,7 +46,6 @@ public final class Principals {
     private static final int ATTEMPTS_MAX = 20;
 
     private static final int ID_BYTES = 8;
-    private static final String SIGN_ON_PREFIX = "sso-";
 
     private final Supplier<ReadView> views;
     private final LedgerState state;
@@ -81,61 +80,17 @@ public final class Principals {
 
     /** All principals, including removed ones, sorted by id. */
     public List<Principal> list() throws IOException {
-        return list(views.get());
-    }
-
-    private static List<Principal> list(ReadView view) throws IOException {
-        List<Principal> found = new ArrayList<>();
-        try (KeyCursor cursor = view.cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
-            while (cursor.next()) {
-                if (PrincipalsTable.isPrincipal(cursor.key())) {
-                    found.add(withRealName(view, PrincipalsTable.principal(cursor.key(), cursor.value())));
-                }
-            }
-        }
-        return List.copyOf(found);
+        return PrincipalReader.list(views.get());
     }
 
     /** The principal with an id, even if it was removed; null if there never was one. */
     public @Nullable Principal find(String id) throws IOException {
-        return find(views.get(), id);
-    }
-
-    private static @Nullable Principal find(ReadView view, String id) throws IOException {
-        if (!Principal.isId(id)) {
-            return null;
-        }
-        byte[] key = PrincipalsTable.principalKey(id);
-        byte[] value = view.get(SystemTables.PRINCIPALS, key);
-        return value == null ? null : withRealName(view, PrincipalsTable.principal(key, value));
-    }
-
-    private static Principal withRealName(ReadView view, Principal stored) throws IOException {
-        Identity identity = stored.name().startsWith(SIGN_ON_PREFIX) ? identity(view, stored.id()) : null;
-        return identity == null
-                ? stored
-                : new Principal(stored.id(), identity.name(), stored.active(), stored.grants());
-    }
-
-    private static @Nullable Identity identity(ReadView view, String id) throws IOException {
-        Revision found = view.credential(CredentialsTable.identityKey(id));
-        byte[] value = found == null ? null : found.value();
-        return value == null ? null : CredentialsTable.identity(value);
+        return PrincipalReader.find(views.get(), id);
     }
 
     /** As {@link #list}, with what each principal stands for at a provider of single sign-on. */
     public List<Account> accounts() throws IOException {
-        return accounts(views.get());
-    }
-
-    private static List<Account> accounts(ReadView view) throws IOException {
-        List<Account> found = new ArrayList<>();
-        for (Principal principal : list(view)) {
-            byte[] group = view.get(SystemTables.PRINCIPALS, GroupEntries.key(principal.id()));
-            found.add(new Account(
-                    principal, identity(view, principal.id()), group == null ? null : GroupEntries.group(group)));
-        }
-        return found;
+        return PrincipalReader.accounts(views.get());
     }
 
     /** The active principals that are groups. Reads no others. */
@@ -144,7 +99,7 @@ public final class Principals {
         ReadView view = views.get();
         try (KeyCursor cursor = view.cursor(SystemTables.PRINCIPALS, KeyRange.prefix(GroupEntries.key("")))) {
             while (cursor.next()) {
-                Principal principal = find(view, String.valueOf(GroupEntries.idIn(cursor.key())));
+                Principal principal = PrincipalReader.find(view, String.valueOf(GroupEntries.idIn(cursor.key())));
                 if (principal != null && principal.active()) {
                     found.add(new Account(principal, null, GroupEntries.group(cursor.value())));
                 }
@@ -155,29 +110,7 @@ public final class Principals {
 
     /** The active principal of an account of single sign-on, or null. Searches all principals. */
     public @Nullable Principal byIdentity(String issuer, String subject) throws IOException {
-        return byIdentity(accounts(), issuer, subject);
-    }
-
-    private static @Nullable Principal byIdentity(List<Account> accounts, String issuer, String subject) {
-        for (Account account : accounts) {
-            Identity identity = account.identity();
-            if (identity != null
-                    && identity.issuer().equals(issuer)
-                    && identity.subject().equals(subject)) {
-                return account.principal();
-            }
-        }
-        return null;
-    }
-
-    /** The principal that has a name to itself, because it is not of single sign-on; or null. */
-    private static @Nullable Principal ownerOf(List<Account> accounts, String name) {
-        return accounts.stream()
-                .filter(account -> account.identity() == null)
-                .map(Account::principal)
-                .filter(principal -> principal.active() && principal.name().equals(name))
-                .findFirst()
-                .orElse(null);
+        return PrincipalReader.byIdentity(accounts(), issuer, subject);
     }
 
     /** The first active principal with a name, or null. Searches all principals. */
@@ -300,9 +233,9 @@ public final class Principals {
             throws IOException {
         String id = drawId();
         Changing adding = view -> {
-            List<Account> accounts = accounts(view);
-            refuseIfTaken(ownerOf(accounts, identity.name()), "name");
-            refuseIfTaken(byIdentity(accounts, identity.issuer(), identity.subject()), "subject");
+            List<Account> accounts = PrincipalReader.accounts(view);
+            refuseIfTaken(PrincipalReader.ownerOf(accounts, identity.name()), "name");
+            refuseIfTaken(PrincipalReader.byIdentity(accounts, identity.issuer(), identity.subject()), "subject");
             return signOn(view, id, identity, grants);
         };
         if (state.level() < GroupEntries.LEVEL) {
@@ -314,7 +247,8 @@ public final class Principals {
     }
 
     private Change signOn(ReadView view, String id, Identity identity, Collection<Grant> grants) {
-        Operation.AddPrincipal add = new Operation.AddPrincipal(Principal.of(id, SIGN_ON_PREFIX + id, grants));
+        Operation.AddPrincipal add =
+                new Operation.AddPrincipal(Principal.of(id, PrincipalReader.SIGN_ON_PREFIX + id, grants));
         Operation first = state.level() < GroupEntries.LEVEL ? add : new Operation.AddIfUnchanged(add, view.entries());
         return new Change(List.of(first, new Operation.SetIdentity(id, identity)), 0);
     }
@@ -333,16 +267,18 @@ public final class Principals {
             throws IOException {
         for (int attempt = 1; ; attempt++) {
             ReadView view = views.get();
-            List<Account> accounts = accounts(view);
-            Principal known = byIdentity(accounts, issuer, subject);
+            List<Account> accounts = PrincipalReader.accounts(view);
+            Principal known = PrincipalReader.byIdentity(accounts, issuer, subject);
             if (known != null || issuedAt <= lastRemoval(view, accounts, view.entries())) {
                 return known;
             }
             String id = drawId();
             String name = names.stream()
-                    .filter(each -> Principal.isName(each) && !Principal.isId(each) && ownerOf(accounts, each) == null)
+                    .filter(each -> Principal.isName(each)
+                            && !Principal.isId(each)
+                            && PrincipalReader.ownerOf(accounts, each) == null)
                     .findFirst()
-                    .orElse(SIGN_ON_PREFIX + id);
+                    .orElse(PrincipalReader.SIGN_ON_PREFIX + id);
             try {
                 writePath.define(
                         signOn(view, id, new Identity(issuer, subject, name), List.of())
@@ -365,7 +301,7 @@ public final class Principals {
     public boolean predatesRemoval(String id, long issuedAt) throws IOException {
         ReadView view = views.get();
         Revision identity = view.credential(CredentialsTable.identityKey(id));
-        return identity == null || issuedAt <= lastRemoval(view, accounts(view), identity.sequence());
+        return identity == null || issuedAt <= lastRemoval(view, PrincipalReader.accounts(view), identity.sequence());
     }
 
     /** When a principal of single sign-on was last removed before a sequence. */
@@ -373,7 +309,7 @@ public final class Principals {
         long last = -1;
         for (Account account : accounts) {
             Principal principal = account.principal();
-            if (!principal.active() && principal.name().equals(SIGN_ON_PREFIX + principal.id())) {
+            if (!principal.active() && principal.name().equals(PrincipalReader.SIGN_ON_PREFIX + principal.id())) {
                 long removal =
                         view.newestSequence(SystemTables.PRINCIPALS, PrincipalsTable.principalKey(principal.id()));
                 last = removal < before ? Math.max(last, removal) : last;
@@ -400,7 +336,7 @@ public final class Principals {
     /** The rules of the ledger compare only the names in {@code _principals}, because no rule may depend on an erasable value. */
     private void requireNoSignOnNamed(String name) throws IOException {
         Principal other = named(name);
-        if (other != null && identity(views.get(), other.id()) != null) {
+        if (other != null && PrincipalReader.identity(views.get(), other.id()) != null) {
             refuseIfTaken(other, "name");
         }
     }
@@ -553,7 +489,7 @@ public final class Principals {
     public @Nullable Proven byPassword(String name, char[] password, int rounds) throws IOException {
         ReadView view = views.get();
         boolean hashed = false;
-        for (Principal principal : list(view)) {
+        for (Principal principal : PrincipalReader.list(view)) {
             Revision found = principal.name().equals(name)
                     ? view.credential(CredentialsTable.passwordKey(principal.id()))
                     : null;
@@ -594,7 +530,7 @@ public final class Principals {
             return null;
         }
         ApiToken token = token(shown.principal(), shown.id());
-        Principal principal = find(view, shown.principal());
+        Principal principal = PrincipalReader.find(view, shown.principal());
         return token != null
                         && token.active()
                         && !token.isExpired(timeMicros)

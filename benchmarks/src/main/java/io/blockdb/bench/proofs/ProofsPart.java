@@ -79,6 +79,8 @@ public final class ProofsPart extends Part {
 
     @Override
     protected void measure() {
+        // An auditor has only the JDK. Bouncy Castle would take over in the middle of a table.
+        System.setProperty("blockdb.bouncycastle", "false");
         entries = (long) scaled((double) wanted, 5_000);
         fact("entries", String.format(Locale.ROOT, "%,d", entries));
         for (int size : BLOCKS) {

@@ -105,6 +105,15 @@ find_java() {
     return 1
 }
 
+# find_jar PROGRAM HOME: stores the program's jar in $jar. Warns if one release was unpacked over another.
+find_jar() {
+    set -- "$2"/lib/blockdb-"$1"-*.jar
+    for jar in "$@"; do :; done
+    if [ $# -gt 1 ]; then
+        echo "Warning: ${jar%/*} has $# releases, and ${jar##*/} runs. Unpack the one that you want into an empty directory." >&2
+    fi
+}
+
 # read_user_options: stores in $user_options what the user tells the JVM, in variables and in the files that they name.
 read_user_options() {
     user_options=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${BLOCKDB_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"

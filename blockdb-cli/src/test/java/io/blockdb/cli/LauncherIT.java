@@ -53,6 +53,18 @@ final class LauncherIT {
     }
 
     @Test
+    void bothProgramsWarnIfTwoReleasesShareADirectory() throws Exception {
+        Path installed = copy(temp.resolve("installed"));
+        for (String program : List.of("blockdb-cli", "blockdb-server")) {
+            Files.createFile(installed.resolve("lib/" + program + "-0.0.1.jar"));
+            String launcher = installed.resolve("bin/" + program).toString();
+            Outcome outcome = run(environment(), launcher, "--version");
+            assertEquals(0, outcome.exit, outcome.err);
+            assertTrue(outcome.err.contains("lib has 2 releases"), outcome.err);
+        }
+    }
+
+    @Test
     void aProgramWithAllJarsLogsOnlyIfItConfiguresLogback() throws Exception {
         Path program = Files.writeString(temp.resolve("Logs.java"), """
                 class Logs {

@@ -25,7 +25,7 @@ public final class AnswerCache implements Responder {
 
     @Override
     public synchronized Reply answer(Request request) throws IOException {
-        if (!request.isGet() || request.target().startsWith("/api/v1/tx")) {
+        if (!request.isGet() || request.target().matches("/api/v1/tx/[^/]*")) {
             return server.answer(request);
         }
         List<String> question = List.of(

@@ -122,6 +122,9 @@ final class ShellExamplesIT {
         if (text.contains("redis-cli ")) {
             Program.REDIS_SERVER.require(); // its package brings the clients
         }
+        if (text.contains("sqlite3 ")) {
+            Program.SQLITE3.require();
+        }
         if (text.contains("openssl ")) {
             Program.OPENSSL.require();
         }

@@ -16,6 +16,7 @@ import io.blockdb.db.rules.GroupEntries;
 import io.blockdb.db.rules.PrincipalsTable;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.PrincipalReader;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.io.Environment;
 import java.io.IOException;

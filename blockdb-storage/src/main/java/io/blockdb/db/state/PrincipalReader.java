@@ -1,26 +1,26 @@
-package io.blockdb.db;
+package io.blockdb.db.state;
 
 import io.blockdb.access.Account;
 import io.blockdb.access.Identity;
 import io.blockdb.access.Principal;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Revision;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.GroupEntries;
 import io.blockdb.db.rules.PrincipalsTable;
-import io.blockdb.db.state.KeyCursor;
-import io.blockdb.db.state.ReadView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the principals of a view. One of single sign-on gets its real name, until that is erased. */
-final class PrincipalReader {
-    static final String SIGN_ON_PREFIX = "sso-";
+public final class PrincipalReader {
+    public static final String SIGN_ON_PREFIX = "sso-";
 
     private PrincipalReader() {}
 
-    static List<Principal> list(ReadView view) throws IOException {
+    public static List<Principal> list(ReadView view) throws IOException {
         List<Principal> found = new ArrayList<>();
         try (KeyCursor cursor = view.cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
             while (cursor.next()) {
@@ -32,7 +32,7 @@ final class PrincipalReader {
         return List.copyOf(found);
     }
 
-    static @Nullable Principal find(ReadView view, String id) throws IOException {
+    public static @Nullable Principal find(ReadView view, String id) throws IOException {
         if (!Principal.isId(id)) {
             return null;
         }
@@ -48,13 +48,13 @@ final class PrincipalReader {
                 : new Principal(stored.id(), identity.name(), stored.active(), stored.grants());
     }
 
-    static @Nullable Identity identity(ReadView view, String id) throws IOException {
+    public static @Nullable Identity identity(ReadView view, String id) throws IOException {
         Revision found = view.credential(CredentialsTable.identityKey(id));
         byte[] value = found == null ? null : found.value();
         return value == null ? null : CredentialsTable.identity(value);
     }
 
-    static List<Account> accounts(ReadView view) throws IOException {
+    public static List<Account> accounts(ReadView view) throws IOException {
         List<Account> found = new ArrayList<>();
         for (Principal principal : list(view)) {
             byte[] group = view.get(SystemTables.PRINCIPALS, GroupEntries.key(principal.id()));
@@ -64,7 +64,7 @@ final class PrincipalReader {
         return found;
     }
 
-    static @Nullable Principal byIdentity(List<Account> accounts, String issuer, String subject) {
+    public static @Nullable Principal byIdentity(List<Account> accounts, String issuer, String subject) {
         for (Account account : accounts) {
             Identity identity = account.identity();
             if (identity != null
@@ -77,7 +77,7 @@ final class PrincipalReader {
     }
 
     /** The principal that has a name to itself, because it is not of single sign-on; or null. */
-    static @Nullable Principal ownerOf(List<Account> accounts, String name) {
+    public static @Nullable Principal ownerOf(List<Account> accounts, String name) {
         return accounts.stream()
                 .filter(account -> account.identity() == null)
                 .map(Account::principal)

@@ -96,10 +96,13 @@ final class EvidenceQueue {
         this.proofs = proofs;
         this.traffic = traffic;
         this.patience = config.get(ServerSettings.REQUEST_TIMEOUT).dividedBy(10);
-        this.signing = new WriteResponseExecutor(traffic.threads(), 1);
+        this.signing = batching(traffic.threads());
         this.parallel = new WriteResponseExecutor(traffic.threads(), config.get(ServerSettings.THREADS_MAX) / 2);
-        this.cosigning =
-                new BatchingExecutor(new WriteResponseExecutor(traffic.threads(), 1), BATCH_WAIT_MAX, System::nanoTime);
+        this.cosigning = batching(traffic.threads());
+    }
+
+    private static Executor batching(Executor threads) {
+        return new BatchingExecutor(new WriteResponseExecutor(threads, 1), BATCH_WAIT_MAX, System::nanoTime);
     }
 
     /** Completes with the further fields of the answer, which may be none. */

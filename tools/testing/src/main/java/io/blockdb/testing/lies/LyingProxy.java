@@ -27,6 +27,9 @@ import java.util.concurrent.Executors;
  * server.
  */
 public final class LyingProxy implements AutoCloseable {
+    /** A command that runs in the test's process leaves its idle connection open for a while. */
+    private static final int CONNECTIONS_MAX = 256;
+
     private record Call(Responder responder, List<RoundTrip> exchanges) {}
 
     private final ServerSocket listener = new ServerSocket(0, 200, InetAddress.getLoopbackAddress());
@@ -48,7 +51,10 @@ public final class LyingProxy implements AutoCloseable {
     }
 
     /** Lets this responder answer from now on. The returned list grows by each of its exchanges. */
-    public List<RoundTrip> answerWith(Responder responder) {
+    public List<RoundTrip> answerWith(Responder responder) throws IOException {
+        if (connections.size() > CONNECTIONS_MAX) {
+            disconnect();
+        }
         Call next = new Call(responder, new CopyOnWriteArrayList<>());
         call = next;
         return next.exchanges();
@@ -126,9 +132,13 @@ public final class LyingProxy implements AutoCloseable {
     @Override
     public void close() throws IOException {
         listener.close();
+        disconnect();
+        threads.shutdown();
+    }
+
+    private void disconnect() throws IOException {
         for (Socket client : connections) {
             client.close();
         }
-        threads.shutdown();
     }
 }

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { formatTime } from "../src/find/times.js";
 import {
   changedKeys,
   keysOf,
@@ -96,6 +97,24 @@ test("with shards, the overview, a list and the changes show what was deleted or
   assert.match(
     await textOf(page),
     /Sum of price 8 .* 1 deleted record .* b deleted 5 .* 2 records .* a changed 1 .* c changed 7/,
+  );
+});
+
+test("at the moment of a commit over shards, the records that were written later have their times", async (t) => {
+  const server = await sharded;
+  const table = "transfers";
+  await server.admin.createTable(table, { policy: "versioned", proved: true });
+  const keys = [..."abcdefghijkl"];
+  const { timestamp } = await server.admin.batch(keys.map((key) => ({ type: "put", table, key, value: "1" })));
+  const page = await tab(t, server, server.token);
+  const times = () =>
+    page.locator(".records tbody time").evaluateAll((all) => all.map((time) => time.getAttribute("datetime")));
+  await visit(page, `table?table=${table}&at=${formatTime(BigInt(timestamp))}`);
+  assert.deepEqual([await keysOf(page), await marks(page)], [keys, "shards"]);
+  const written = await Promise.all(keys.map((key) => server.admin.get(key, { table })));
+  assert.deepEqual(
+    (await times()).map((time) => Date.parse(time ?? "")),
+    written.map((entry) => Math.floor(Number(entry?.timestamp) / 1000)),
   );
 });
 

@@ -176,8 +176,9 @@ export async function checkedOf(page, source, given, showsValue = page.user.read
     const revision = (await naming(page))(revisionOfEntry(given, showsValue));
     return { revision, check: notChecked(page, source.problem) };
   }
-  // A proof of state has no time.
-  const entry = given.proof?.receipt ? given : await receiptOf(page, source.db, given);
+  // A proved read gives no time, even for a late write of a transaction, which has a receipt.
+  const isWhole = given.proof?.receipt && given.timestamp !== undefined;
+  const entry = isWhole ? given : await receiptOf(page, source.db, given);
   const { sequence, height = 0, author = "", state, proof } = entry;
   const revision = { ...revisionOfEntry(entry, showsValue), authorName: await provedName(page, source.db, author) };
   /** @type {Finding} */

@@ -3,6 +3,8 @@ package io.blockdb.proof;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Hash;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -103,16 +105,20 @@ public record Bundle(List<Part> parts) {
 
         /** The JSON form: one object without white space. */
         public String toJson() {
-            StringBuilder json = new StringBuilder("{\"outcome\":").append(outcome.toJson());
-            Receipt.appendBytes(json, "previous", previous);
-            json.append(",\"entries\":[");
-            for (int i = 0; i < entries.size(); i++) {
-                json.append(i == 0 ? "\"" : ",\"")
-                        .append(CanonicalBase64.encode(entries.get(i)))
-                        .append('"');
-            }
-            Receipt.appendHashes(json.append(']'), "path", path);
-            return json.append('}').toString();
+            return JsonWriter.toText(this::write);
+        }
+
+        /** Writes the JSON form in UTF-8, without holding it in memory. The stream stays open. */
+        public void writeJson(OutputStream out) throws IOException {
+            JsonWriter.write(out, this::write);
+        }
+
+        private void write(JsonWriter json) throws IOException {
+            outcome.write(json.raw("{\"outcome\":"));
+            json.bytes("previous", previous);
+            json.list("entries", entries);
+            json.hashes("path", path);
+            json.raw("}");
         }
     }
 
@@ -160,10 +166,19 @@ public record Bundle(List<Part> parts) {
 
     /** The JSON form: one object without white space. */
     public String toJson() {
-        StringBuilder json = new StringBuilder("{\"bundle\":" + VERSION + ",\"parts\":[");
+        return JsonWriter.toText(this::write);
+    }
+
+    /** Writes the JSON form in UTF-8, without holding it in memory. The stream stays open. */
+    public void writeJson(OutputStream out) throws IOException {
+        JsonWriter.write(out, this::write);
+    }
+
+    private void write(JsonWriter json) throws IOException {
+        json.raw("{\"bundle\":" + VERSION + ",\"parts\":[");
         for (int i = 0; i < parts.size(); i++) {
-            json.append(i == 0 ? "" : ",").append(parts.get(i).toJson());
+            parts.get(i).write(json.raw(i == 0 ? "" : ","));
         }
-        return json.append("]}").toString();
+        json.raw("]}");
     }
 }

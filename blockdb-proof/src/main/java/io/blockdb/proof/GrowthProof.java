@@ -63,14 +63,15 @@ public record GrowthProof(ConsistencyProof proof, @Nullable String checkpoint) {
 
     /** The JSON form, without white space. */
     public String toJson() {
-        StringBuilder json = new StringBuilder(256);
-        json.append("{\"old_size\":").append(proof.oldSize());
-        json.append(",\"new_size\":").append(proof.newSize());
-        Receipt.appendHashes(json, "proof", proof.path());
-        if (checkpoint != null) {
-            Receipt.appendString(json, "checkpoint", checkpoint);
-        }
-        return json.append('}').toString();
+        return JsonWriter.toText(json -> {
+            json.raw("{\"old_size\":" + proof.oldSize());
+            json.number("new_size", proof.newSize());
+            json.hashes("proof", proof.path());
+            if (checkpoint != null) {
+                json.string("checkpoint", checkpoint);
+            }
+            json.raw("}");
+        });
     }
 
     /**

@@ -1,7 +1,8 @@
 package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
-import java.nio.charset.StandardCharsets;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -235,66 +236,34 @@ public record Receipt(
 
     /** The JSON form: one object without white space, its fields in the order of LEDGER.md. */
     public String toJson() {
-        StringBuilder json =
-                new StringBuilder(1024 + 2 * (key.length + entry.length + (value == null ? 0 : value.length)));
-        json.append("{\"version\":").append(VERSION);
-        appendString(json, "table", table);
-        appendBytes(json, "key", key);
-        appendBytes(json, "value", value);
-        appendBytes(json, "salt", salt);
-        json.append(",\"sequence\":").append(sequence);
-        json.append(",\"height\":").append(height);
-        appendBytes(json, "entry", entry);
-        json.append(",\"entry_index\":").append(entryIndex);
-        appendHashes(json, "entry_path", entryPath);
-        appendBytes(json, "header", header);
-        appendHashes(json, "block_path", blockPath);
-        appendString(json, "checkpoint", checkpoint);
-        return json.append('}').toString();
+        return JsonWriter.toText(this::write);
     }
 
     /** Like {@link #toJson}, in UTF-8. */
     public byte[] toJsonBytes() {
-        return toJson().getBytes(StandardCharsets.UTF_8);
+        return JsonWriter.toBytes(this::write);
     }
 
-    private static StringBuilder appendName(StringBuilder json, String name) {
-        return json.append(",\"").append(name).append("\":");
+    /** Writes the JSON form in UTF-8, without holding it in memory. The stream stays open. */
+    public void writeJson(OutputStream out) throws IOException {
+        JsonWriter.write(out, this::write);
     }
 
-    static void appendBytes(StringBuilder json, String name, byte @Nullable [] bytes) {
-        appendName(json, name);
-        if (bytes == null) {
-            json.append("null");
-        } else {
-            json.append('"').append(CanonicalBase64.encode(bytes)).append('"');
-        }
-    }
-
-    static void appendHashes(StringBuilder json, String name, List<Hash> hashes) {
-        appendName(json, name).append('[');
-        for (int i = 0; i < hashes.size(); i++) {
-            json.append(i == 0 ? "\"" : ",\"");
-            json.append(CanonicalBase64.encode(hashes.get(i).toBytes())).append('"');
-        }
-        json.append(']');
-    }
-
-    static void appendString(StringBuilder json, String name, String text) {
-        appendName(json, name).append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == '"' || c == '\\') {
-                json.append('\\').append(c);
-            } else if (c == '\n') {
-                json.append("\\n");
-            } else if (c < 0x20) {
-                json.append("\\u%04x".formatted((int) c));
-            } else {
-                json.append(c);
-            }
-        }
-        json.append('"');
+    void write(JsonWriter json) throws IOException {
+        json.raw("{\"version\":" + VERSION);
+        json.string("table", table);
+        json.bytes("key", key);
+        json.bytes("value", value);
+        json.bytes("salt", salt);
+        json.number("sequence", sequence);
+        json.number("height", height);
+        json.bytes("entry", entry);
+        json.number("entry_index", entryIndex);
+        json.hashes("entry_path", entryPath);
+        json.bytes("header", header);
+        json.hashes("block_path", blockPath);
+        json.string("checkpoint", checkpoint);
+        json.raw("}");
     }
 
     /** Names the entry, without the proof. */

@@ -2,6 +2,8 @@ package io.blockdb.proof;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -97,25 +99,27 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
 
     /** The JSON form: one object without white space. */
     public String toJson() {
-        StringBuilder json = new StringBuilder(16 << 10);
-        json.append("{\"state\":" + VERSION + ",\"receipt\":").append(receipt.toJson());
-        Receipt.appendBytes(json, "next", next);
-        json.append(",\"runs\":[");
-        for (int i = 0; i < runs.size(); i++) {
-            json.append(i == 0 ? "\"" : ",\"")
-                    .append(CanonicalBase64.encode(runs.get(i)))
-                    .append('"');
-        }
-        json.append("],\"entries\":[");
+        return JsonWriter.toText(this::write);
+    }
+
+    /** Writes the JSON form in UTF-8, without holding it in memory. The stream stays open. */
+    public void writeJson(OutputStream out) throws IOException {
+        JsonWriter.write(out, this::write);
+    }
+
+    private void write(JsonWriter json) throws IOException {
+        receipt.write(json.raw("{\"state\":" + VERSION + ",\"receipt\":"));
+        json.bytes("next", next);
+        json.list("runs", runs);
+        json.raw(",\"entries\":[");
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
-            json.append(i == 0 ? "{" : ",{").append("\"entry\":\"");
-            json.append(CanonicalBase64.encode(entry.leaf())).append('"');
-            Receipt.appendBytes(json, "value", entry.value());
-            Receipt.appendBytes(json, "salt", entry.salt());
-            json.append('}');
+            json.raw(i == 0 ? "" : ",").raw("{\"entry\":").base64(entry.leaf());
+            json.bytes("value", entry.value());
+            json.bytes("salt", entry.salt());
+            json.raw("}");
         }
-        return json.append("]}").toString();
+        json.raw("]}");
     }
 
     /** Names the root, without the proof. */

@@ -4,9 +4,9 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.db.LedgerFeed;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.server.net.ChunkedBytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 
 /**
  * The events for the entries of one block. Each event is built only once for all watchers that get it in the same form.
@@ -90,13 +90,11 @@ final class BlockEvents {
         }
     }
 
-    private byte[] encode(EventFormat form, boolean withValue, boolean batchEnd) throws IOException {
+    private ChunkedBytes encode(EventFormat form, boolean withValue, boolean batchEnd) throws IOException {
         FeedEntry read = FeedEntry.read(feed, block, index, leaf(index), withValue);
-        byte[] data = form.data(read, ledger, false, withValue && !read.table().isWithheld(), batchEnd);
-        byte[] beginning = form.beginning(new EventId(ledger, sequence(index) + 1, shortHash).toString(), data.length);
-        return ByteBuffer.allocate(beginning.length + data.length)
-                .put(beginning)
-                .put(data)
-                .array();
+        ChunkedBytes data =
+                form.data(read, ledger, false, withValue && !read.table().isWithheld(), batchEnd);
+        data.prepend(form.beginning(new EventId(ledger, sequence(index) + 1, shortHash).toString(), data.length()));
+        return data;
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.server.feed;
 
+import io.blockdb.server.net.ChunkedBytes;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ final class EncodedEventCache {
         return null;
     }
 
-    SharedEvent add(EventFormat form, boolean withValue, boolean batchEnd, byte[] bytes) {
+    SharedEvent add(EventFormat form, boolean withValue, boolean batchEnd, ChunkedBytes bytes) {
         SharedEvent event = new SharedEvent(bytes);
         all.add(new CachedEvent(form, withValue, batchEnd, event));
         return event;

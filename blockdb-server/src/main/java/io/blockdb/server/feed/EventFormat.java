@@ -1,6 +1,7 @@
 package io.blockdb.server.feed;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.server.net.ChunkedBytes;
 import io.blockdb.service.StoreException;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ public interface EventFormat {
      * @param sharded whether the server has several ledgers
      * @param batchEnd whether the watcher gets no later entry of the same batch; null if that is not known
      */
-    byte[] data(FeedEntry entry, LedgerId ledger, boolean sharded, boolean withValue, @Nullable Boolean batchEnd);
+    ChunkedBytes data(FeedEntry entry, LedgerId ledger, boolean sharded, boolean withValue, @Nullable Boolean batchEnd);
 
     /** The last bytes of a stream that the server ends. There must be at least one. */
     byte[] ending(StoreException cause);

@@ -1,31 +1,36 @@
 package io.blockdb.server.feed;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.server.net.ChunkedBytes;
 
 /**
  * The bytes of an event. All watchers that wait for the event share them, so that they take memory only once.
  *
- * <p>Threading: any thread. The array must not be changed.
+ * <p>Threading: any thread. The bytes must not be changed.
  */
 final class SharedEvent {
     /** Approximate memory for an element of a queue. */
     private static final int PLACE = 64;
 
-    private final byte[] bytes;
+    private final ChunkedBytes bytes;
 
     @GuardedBy("this")
     private int holders;
 
     SharedEvent(byte[] bytes) {
+        this(ChunkedBytes.of(bytes));
+    }
+
+    SharedEvent(ChunkedBytes bytes) {
         this.bytes = bytes;
     }
 
-    byte[] bytes() {
-        return bytes;
+    ChunkedBytes.Stream stream() {
+        return bytes.stream();
     }
 
     int length() {
-        return bytes.length;
+        return bytes.length();
     }
 
     /** Counts another queue that holds the event. Returns false if there is not enough memory. */
@@ -55,6 +60,6 @@ final class SharedEvent {
     /** The memory that the next holder takes, or that the last one has released. */
     @GuardedBy("this")
     private int cost() {
-        return PLACE + (holders == 0 ? bytes.length : 0);
+        return PLACE + (holders == 0 ? bytes.length() : 0);
     }
 }

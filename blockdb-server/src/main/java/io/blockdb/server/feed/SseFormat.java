@@ -4,8 +4,8 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.Utf8;
+import io.blockdb.server.net.ChunkedBytes;
 import io.blockdb.service.StoreException;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +49,7 @@ public enum SseFormat implements EventFormat {
     }
 
     @Override
-    public byte[] data(
+    public ChunkedBytes data(
             FeedEntry entry, LedgerId ledger, boolean sharded, boolean withValue, @Nullable Boolean batchEnd) {
         byte[] value = entry.value();
         Long erasure = entry.erasure();
@@ -100,7 +100,7 @@ public enum SseFormat implements EventFormat {
     }
 
     private static byte[] problem(int status, String name, String message) {
-        return event("event: error\ndata: ", json -> {
+        ChunkedBytes event = event("event: error\ndata: ", json -> {
             json.writeStringField("type", "urn:blockdb:problem:" + name);
             json.writeStringField("title", name);
             json.writeNumberField("status", status);
@@ -109,12 +109,13 @@ public enum SseFormat implements EventFormat {
             json.writeStringField("error", name);
             json.writeStringField("message", message);
         });
+        return event.toByteArray();
     }
 
-    private static byte[] event(String beginning, Fields fields) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.writeBytes(ascii(beginning));
+    private static ChunkedBytes event(String beginning, Fields fields) {
+        ChunkedBytes out = new ChunkedBytes();
         try (JsonGenerator json = JSON.createGenerator(out)) {
+            json.writeRaw(beginning);
             json.writeStartObject();
             fields.write(json);
             json.writeEndObject();
@@ -122,7 +123,8 @@ public enum SseFormat implements EventFormat {
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory", e);
         }
-        return out.toByteArray();
+        out.trim();
+        return out;
     }
 
     private static void writeBytes(JsonGenerator json, String name, byte @Nullable [] bytes, boolean text)
@@ -130,7 +132,8 @@ public enum SseFormat implements EventFormat {
         if (bytes == null) {
             json.writeNullField(name);
         } else if (text) {
-            json.writeStringField(name, new String(bytes, StandardCharsets.UTF_8));
+            json.writeFieldName(name);
+            json.writeUTF8String(bytes, 0, bytes.length);
         } else {
             json.writeBinaryField(name, bytes);
         }

@@ -3,6 +3,7 @@ package io.blockdb.server.feed;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.TableName;
 import io.blockdb.db.LedgerFeed;
+import io.blockdb.server.net.ChunkedBytes;
 import io.blockdb.service.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -57,9 +58,9 @@ final class Watcher implements EventSink.WriteCallback {
     @GuardedBy("this")
     private final ArrayDeque<SharedEvent> queue = new ArrayDeque<>();
 
-    /** Bytes already taken from the first event of the queue. */
+    /** What is left of the first event, if a part of it was taken. */
     @GuardedBy("this")
-    private int firstTaken;
+    private ChunkedBytes.@Nullable Stream firstRest;
 
     /** Bytes in the queue and bytes being written. */
     @GuardedBy("this")
@@ -283,29 +284,24 @@ final class Watcher implements EventSink.WriteCallback {
     /** The next bytes to write: part of a long event, one event, or several combined. */
     @GuardedBy("this")
     private ByteBuffer take() {
-        SharedEvent first = queue.element();
-        int left = first.length() - firstTaken;
-        if (left > WRITE_BYTES) {
-            ByteBuffer part =
-                    ByteBuffer.wrap(first.bytes(), firstTaken, WRITE_BYTES).slice();
-            firstTaken += WRITE_BYTES;
-            return part;
-        }
-        int together = lengthTogether();
-        if (together > left && room.tryAcquire(together)) {
+        ChunkedBytes.Stream first = firstRest == null ? queue.element().stream() : firstRest;
+        int together = firstRest == null ? lengthTogether() : 0;
+        if (together > first.available() && room.tryAcquire(together)) {
             joined = together;
             return join(together);
         }
-        ByteBuffer part = ByteBuffer.wrap(first.bytes(), firstTaken, left).slice();
-        held = queue.remove();
-        firstTaken = 0;
+        ByteBuffer part = first.next(WRITE_BYTES).slice();
+        firstRest = first.available() > 0 ? first : null;
+        if (firstRest == null) {
+            held = queue.remove();
+        }
         return part;
     }
 
     /** Total length of the events that fit into one write. */
     @GuardedBy("this")
     private int lengthTogether() {
-        int together = -firstTaken;
+        int together = 0;
         for (SharedEvent event : queue) {
             if (together + event.length() > WRITE_BYTES) {
                 break;
@@ -320,8 +316,9 @@ final class Watcher implements EventSink.WriteCallback {
         ByteBuffer copy = ByteBuffer.allocate(length);
         while (copy.hasRemaining()) {
             SharedEvent event = queue.remove();
-            copy.put(event.bytes(), firstTaken, event.length() - firstTaken);
-            firstTaken = 0;
+            for (ChunkedBytes.Stream bytes = event.stream(); bytes.available() > 0; ) {
+                copy.put(bytes.next(WRITE_BYTES));
+            }
             event.release(room);
         }
         return copy.flip();
@@ -369,7 +366,7 @@ final class Watcher implements EventSink.WriteCallback {
         queue.forEach(event -> event.release(room));
         waiting = writing;
         queue.clear();
-        firstTaken = 0;
+        firstRest = null;
     }
 
     /**

@@ -1,10 +1,13 @@
 package io.blockdb.server.grpc;
 
+import com.google.protobuf.ByteString;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.Wanted;
+import io.blockdb.server.net.ByteProducer;
 import io.blockdb.server.net.RequestLimits;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.server.proofs.MemberProofCalls;
@@ -29,6 +32,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** Receipts, bundles, checkpoints and consistency proofs, as the texts that LEDGER.md defines. */
 record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requests) {
+    private static final int SMALL_PROOF = 16 << 10;
+
     List<GrpcMethod> methods() {
         return List.of(
                 GrpcMethod.unary(
@@ -60,27 +65,30 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
         long sequence =
                 request.hasSequence() ? GrpcArguments.number("sequence", request.getSequence(), 0, Long.MAX_VALUE) : -1;
         Wanted wanted = new Wanted(request.getWitnessed(), request.getStamped());
-        String receipt;
+        ByteString receipt;
         if (request.getKey().isEmpty() && request.hasSequence()) {
             int shard = GrpcArguments.shard(store, request.getLedgerId());
-            receipt = withPermit(() -> proofs.endorsements()
-                    .of(proofs.receipt(current(call, shard), sequence, request.getCosigned()), wanted)
-                    .toJson());
+            receipt = withPermit(
+                    call,
+                    () -> proofs.endorsements()
+                                    .of(proofs.receipt(current(call, shard), sequence, request.getCosigned()), wanted)
+                            ::writeJson);
         } else {
             TableName table = GrpcArguments.table(request.getTable());
             byte[] key = asked.key(request.getKey());
             boolean named = !request.getLedgerId().isEmpty();
             int shard = named ? GrpcArguments.shard(store, request.getLedgerId()) : shardOf(store, table, key);
-            receipt = receipt(current(call, shard), table, key, sequence, request.getCosigned(), wanted);
+            receipt = receipt(call, current(call, shard), table, key, sequence, request.getCosigned(), wanted);
         }
         return CompletableFuture.completedFuture(
-                GetReceiptResponse.newBuilder().setReceipt(receipt).build());
+                GetReceiptResponse.newBuilder().setReceiptBytes(receipt).build());
     }
 
     /** The receipt of an entry that was just read. */
-    String receipt(GrpcCall call, Revision entry) throws IOException {
+    ByteString receipt(GrpcCall call, Revision entry) throws IOException {
         int shard = shardOf(call.guard().store(), entry.table(), entry.key());
         return receipt(
+                call,
                 new LedgerTarget(call.guard(), shard, false),
                 entry.table(),
                 entry.key(),
@@ -100,35 +108,52 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
         return target;
     }
 
-    private String receipt(
-            LedgerTarget target, TableName table, byte[] key, long sequence, boolean cosigned, Wanted wanted)
+    private ByteString receipt(
+            GrpcCall call,
+            LedgerTarget target,
+            TableName table,
+            byte[] key,
+            long sequence,
+            boolean cosigned,
+            Wanted wanted)
             throws IOException {
-        return withPermit(() -> {
+        return withPermit(call, () -> {
             Receipt receipt = proofs.receipt(target, table, key, sequence, cosigned);
             if (receipt == null) {
                 throw GrpcMessages.notFound(key);
             }
-            return proofs.endorsements().of(receipt, wanted).toJson();
+            return proofs.endorsements().of(receipt, wanted)::writeJson;
         });
     }
 
-    private String withPermit(Task<String> proof) throws IOException {
+    private ByteString withPermit(GrpcCall call, Task<ByteProducer> proof) throws IOException {
         Runnable endTurn = requests.awaitTurn();
         try {
-            return proof.run();
+            return counted(call, proof.run());
         } finally {
             endTurn.run();
         }
     }
 
+    /** The JSON of a proof, in pieces. A large one is counted, because it stays in memory after the turn has ended. */
+    private static ByteString counted(GrpcCall call, ByteProducer proof) throws IOException {
+        ByteString.Output json = ByteString.newOutput();
+        proof.writeTo(json);
+        if (json.size() > SMALL_PROOF) {
+            call.memory().acquire(json.size());
+        }
+        return json.toByteString();
+    }
+
     private CompletableFuture<GetBundleResponse> bundle(GrpcCall call, GetBundleRequest request) throws IOException {
         String id = request.getTransactionId();
         Wanted wanted = new Wanted(request.getWitnessed(), request.getStamped());
-        String json = withPermit(() -> proofs.endorsements()
-                .of(proofs.bundle(call.guard(), id, request.getCosigned()), wanted)
-                .toJson());
+        ByteString json = withPermit(
+                call,
+                () -> proofs.endorsements().of(proofs.bundle(call.guard(), id, request.getCosigned()), wanted)
+                        ::writeJson);
         return CompletableFuture.completedFuture(
-                GetBundleResponse.newBuilder().setBundle(json).build());
+                GetBundleResponse.newBuilder().setBundleBytes(json).build());
     }
 
     private CompletableFuture<GetStateProofResponse> state(GrpcCall call, GetStateProofRequest request)
@@ -150,14 +175,14 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
         List<Runnable> turn = new ArrayList<>(1);
         try {
             StateRequest page = StateRequest.of(question, limit, request.getCosigned());
-            String proof = proofs.state(current(call, shard), page, () -> {
-                        if (turn.isEmpty()) {
-                            turn.add(requests.awaitTurn());
-                        }
-                    })
-                    .toJson();
-            return CompletableFuture.completedFuture(
-                    GetStateProofResponse.newBuilder().setProof(proof).build());
+            StateProof proof = proofs.state(current(call, shard), page, () -> {
+                if (turn.isEmpty()) {
+                    turn.add(requests.awaitTurn());
+                }
+            });
+            return CompletableFuture.completedFuture(GetStateProofResponse.newBuilder()
+                    .setProofBytes(counted(call, proof::writeJson))
+                    .build());
         } finally {
             turn.forEach(Runnable::run);
         }

@@ -52,7 +52,7 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
             }
             return Task.later(
                     call.threads(),
-                    () -> answer.setReceipt(proofs.receipt(call, revision)).build());
+                    () -> answer.setReceiptBytes(proofs.receipt(call, revision)).build());
         });
     }
 

@@ -9,6 +9,7 @@ import io.blockdb.server.feed.FeedEntry;
 import io.blockdb.server.feed.FeedRights;
 import io.blockdb.server.feed.WatchFilter;
 import io.blockdb.server.feed.WatchRefusedException;
+import io.blockdb.server.net.ChunkedBytes;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
@@ -119,7 +120,7 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
         }
 
         @Override
-        public byte[] data(
+        public ChunkedBytes data(
                 FeedEntry entry, LedgerId ledger, boolean sharded, boolean withValue, @Nullable Boolean batchEnd) {
             io.blockdb.v1.Entry.Builder shown = GrpcMessages.key(entry.table(), entry.key(), entry.sequence())
                     .setLedgerId(ledger.toString())
@@ -140,7 +141,7 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
             if (batchEnd != null) {
                 response.setBatchEnd(batchEnd);
             }
-            return response.build().toByteArray();
+            return ChunkedBytes.of(response.build().toByteArray());
         }
 
         /** The status of the call says why it ends. */

@@ -7,6 +7,7 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.server.admin.LedgerRequestForwarder;
 import io.blockdb.server.admin.LedgerRequestForwarder.Reply;
 import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.net.ChunkedBytes;
 import io.blockdb.server.node.UnavailableException;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -138,7 +139,7 @@ public final class HttpForwarder {
             }
         }
         ProblemMapper.answered(ctx);
-        ctx.status(reply.status()).result(reply.body());
+        ctx.status(reply.status()).result(ChunkedBytes.of(reply.body()).stream());
     }
 
     private Reply exchange(byte[] request) throws IOException {

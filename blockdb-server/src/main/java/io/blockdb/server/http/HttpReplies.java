@@ -1,6 +1,8 @@
 package io.blockdb.server.http;
 
 import io.blockdb.server.http.json.Json;
+import io.blockdb.server.net.ByteProducer;
+import io.blockdb.server.net.ChunkedBytes;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -22,8 +24,13 @@ public final class HttpReplies {
 
     /** As {@link #large}, with only these fields. */
     public static void largeObject(Context ctx, Json.Fields fields) throws IOException {
+        json(ctx, out -> Json.write(out, fields));
+    }
+
+    /** As {@link #large}, for a document that writes itself. */
+    public static void json(Context ctx, ByteProducer document) throws IOException {
         ChunkedBytes pieces = new ChunkedBytes();
-        Json.write(RequestMemory.of(ctx).counting(pieces), fields);
+        document.writeTo(RequestMemory.of(ctx).counting(pieces));
         ctx.contentType(ContentNegotiation.JSON).result(pieces.stream());
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.net.ChunkedBytes;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -59,7 +60,7 @@ final class HttpResponseSender {
         }
         ctx.result(InputStream.nullInputStream());
         ProblemMapper.answered(ctx);
-        ctx.future(() -> ChunkedResponseWriter.begin(ctx, bytes));
+        ctx.future(() -> ChunkedResponseWriter.begin(ctx, bytes::next));
     }
 
     private static ChunkedBytes.Stream pieces(InputStream result) throws IOException {

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class RequestMemory {
     private static final int SMALL_BODY = 16 << 10;
     private static final int SMALL_VALUE = 8 << 10;
+    private static final int SMALL_PART = 2 * ChunkedResponseWriter.PART;
     private static final int SMALL_TARGET = 512;
 
     /** A body is in memory as received, as strings, and as the bytes decoded from them. */
@@ -98,6 +99,14 @@ public final class RequestMemory {
     public void countValue(int length) {
         if (length > SMALL_VALUE) {
             take(values, (long) VALUE_COPIES * length, "other requests are using the memory for reads");
+        }
+    }
+
+    /** Counts a part of a streamed response in place of its values. Escapes can make it six times as long as they are. */
+    void countPartAs(int length) {
+        long missing = length - SMALL_PART - values.held();
+        if (missing > 0) {
+            take(values, missing, "too many large responses are in transit");
         }
     }
 

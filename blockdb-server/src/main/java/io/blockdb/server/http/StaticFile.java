@@ -1,6 +1,7 @@
 package io.blockdb.server.http;
 
 import io.blockdb.proof.Sha256;
+import io.blockdb.server.net.ChunkedBytes;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.InputStream;
@@ -74,7 +75,7 @@ public record StaticFile(byte[] bytes, byte[] gzip, String type, String policy, 
             ctx.status(304).contentType(type);
             return;
         }
-        ctx.contentType(type).result(bytes);
+        ctx.contentType(type).result(ChunkedBytes.of(bytes).stream());
         HttpResponseSender.compressed(ctx, gzip);
     }
 }

@@ -3,6 +3,7 @@ package io.blockdb.server.http;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.Json;
+import io.blockdb.server.net.ChunkedBytes;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -117,6 +118,7 @@ public final class StreamingJsonResponse implements ChunkedResponseWriter.Source
 
         @Override
         public void write(byte[] bytes, int offset, int count) {
+            RequestMemory.of(ctx).countPartAs(part.length() + count);
             part.write(bytes, offset, count);
         }
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.server.net.ChunkedBytes;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -28,7 +29,7 @@ class ChunkedResponseWriterTest {
     private CompletableFuture<?> send(int length) {
         return new ChunkedResponseWriter(
                         (last, bytes, callback) -> parts.add(callback),
-                        ChunkedBytes.of(new byte[length]).stream(),
+                        ChunkedBytes.of(new byte[length]).stream()::next,
                         scheduler,
                         cuts::incrementAndGet)
                 .begin();

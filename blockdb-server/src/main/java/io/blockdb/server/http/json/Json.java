@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
+import io.blockdb.server.net.ByteProducer;
 import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -84,6 +85,13 @@ public final class Json {
     /** Writes to a stream directly. Closing the generator does not close the stream. */
     public static JsonGenerator generator(OutputStream out) throws IOException {
         return FACTORY.createGenerator(out).disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
+    }
+
+    /** Writes a document as the next value of a generator from this class. The document must leave its stream open. */
+    public static void embed(JsonGenerator json, ByteProducer document) throws IOException {
+        json.writeRawValue(""); // Writes the colon or the comma.
+        json.flush();
+        document.writeTo((OutputStream) json.getOutputTarget());
     }
 
     /** Parses a document in UTF-8. */

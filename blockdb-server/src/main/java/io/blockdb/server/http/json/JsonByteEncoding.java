@@ -74,10 +74,10 @@ public enum JsonByteEncoding {
         return this == TEXT && isUtf8(first) && isUtf8(second) ? TEXT : BASE64;
     }
 
-    /** Writes bytes as a string. */
+    /** Writes bytes as a string. The encoding must {@linkplain #orBase64 fit them}. */
     public void write(JsonGenerator json, byte[] bytes) throws IOException {
         if (this == TEXT) {
-            json.writeString(new String(bytes, StandardCharsets.UTF_8));
+            json.writeUTF8String(bytes, 0, bytes.length);
         } else {
             json.writeBinary(bytes);
         }

@@ -23,7 +23,6 @@ import io.blockdb.service.ReadPoint;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -76,10 +75,7 @@ record LedgerResource(
             if (receipt == null) {
                 throw EntryJson.notFound(key);
             }
-            HttpReplies.bytes(
-                    ctx,
-                    ContentNegotiation.JSON,
-                    endorsements.of(receipt, wanted).toJsonBytes());
+            HttpReplies.json(ctx, endorsements.of(receipt, wanted)::writeJson);
         });
     }
 
@@ -88,8 +84,7 @@ record LedgerResource(
         Wanted wanted = wanted(ctx);
         RequestMemory.of(ctx).awaitTurn();
         Receipt receipt = proofs.receipt(target, sequence, HttpArguments.flag(ctx, "cosigned"));
-        HttpReplies.bytes(
-                ctx, ContentNegotiation.JSON, endorsements.of(receipt, wanted).toJsonBytes());
+        HttpReplies.json(ctx, endorsements.of(receipt, wanted)::writeJson);
     }
 
     static Wanted wanted(Context ctx) {
@@ -110,7 +105,7 @@ record LedgerResource(
         Wanted wanted = wanted(ctx);
         RequestMemory.of(ctx).awaitTurn();
         Bundle bundle = endorsements.of(proofs.bundle(HttpArguments.guard(ctx), id, cosigned), wanted);
-        HttpReplies.bytes(ctx, ContentNegotiation.JSON, bundle.toJson().getBytes(StandardCharsets.UTF_8));
+        HttpReplies.json(ctx, bundle::writeJson);
     }
 
     private void checkpoint(Context ctx, LedgerTarget target) throws IOException {

@@ -1,6 +1,7 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
+import io.blockdb.proof.Receipt;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.ContentNegotiation;
@@ -12,6 +13,7 @@ import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
+import io.blockdb.server.http.json.Json;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
@@ -77,8 +79,8 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
                     if (proved) {
                         RequestMemory.of(ctx).awaitTurn();
                         json.writeFieldName("receipt");
-                        json.writeRawValue(Objects.requireNonNull(proofs.receipt(target, table, key, sequence, false))
-                                .toJson());
+                        Receipt receipt = proofs.receipt(target, table, key, sequence, false);
+                        Json.embed(json, Objects.requireNonNull(receipt)::writeJson);
                     }
                 });
             }

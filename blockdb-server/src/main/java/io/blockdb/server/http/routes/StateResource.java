@@ -6,7 +6,6 @@ import io.blockdb.db.ProvedTables;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
-import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestMemory;
@@ -20,7 +19,6 @@ import io.blockdb.server.proofs.StateRequest;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
@@ -82,7 +80,7 @@ record StateResource(LedgerResolver targets, SnapshotRead reading, ProofService 
         // Only this ledger must be current. Proofs checks the right to the table.
         reading.at(ctx, new LedgerTarget(target.guard(), target.shard(), false), SnapshotRead.current(ctx), current -> {
             StateProof proof = proofs.state(target, request, RequestMemory.of(ctx)::awaitTurn);
-            HttpReplies.bytes(ctx, ContentNegotiation.JSON, proof.toJson().getBytes(StandardCharsets.UTF_8));
+            HttpReplies.json(ctx, proof::writeJson);
         });
     }
 }

@@ -15,6 +15,7 @@ import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.Json;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.proofs.LedgerTarget;
@@ -112,7 +113,7 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
         json.writeObjectFieldStart("written");
         json.writeArrayFieldStart("parts");
         for (Bundle.Part part : proof.parts()) {
-            json.writeRawValue(part.toJson());
+            Json.embed(json, part::writeJson);
         }
         json.writeEndArray();
         receipt(json, "request", proof.request());
@@ -141,6 +142,10 @@ record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofS
 
     private static void receipt(JsonGenerator json, String name, @Nullable Receipt receipt) throws IOException {
         json.writeFieldName(name);
-        json.writeRawValue(receipt == null ? "null" : receipt.toJson());
+        if (receipt == null) {
+            json.writeNull();
+        } else {
+            Json.embed(json, receipt::writeJson);
+        }
     }
 }

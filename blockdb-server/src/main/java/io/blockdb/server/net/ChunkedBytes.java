@@ -1,21 +1,25 @@
-package io.blockdb.server.http;
+package io.blockdb.server.net;
 
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
 /**
- * The bytes of a response, in pieces. A single array of several megabytes needs that many adjacent heap regions. A
+ * The bytes of a response or an event, in pieces. A single array of several megabytes needs that many adjacent heap regions. A
  * small heap runs out of those after a few such arrays, even if much of it is free.
  *
  * <p>Threading: written by one thread, then read by any.
  */
-final class ChunkedBytes extends OutputStream {
+public final class ChunkedBytes extends OutputStream {
     /** Maximum size of the pieces allocated here, far below what G1 treats as humongous. */
     static final int PIECE = 64 << 10;
+
+    /** A new piece has at least this many times the bytes so far, up to {@link #PIECE}. */
+    private static final long GROWTH = 8;
 
     private final List<byte[]> pieces = new ArrayList<>(1);
     /** Bytes used in the last piece. */
@@ -23,8 +27,8 @@ final class ChunkedBytes extends OutputStream {
 
     private int length;
 
-    /** Wraps a complete response as one piece. The array is not copied. */
-    static ChunkedBytes of(byte[] bytes) {
+    /** Wraps complete bytes as one piece. The array is not copied. */
+    public static ChunkedBytes of(byte[] bytes) {
         ChunkedBytes pieces = new ChunkedBytes();
         pieces.pieces.add(bytes);
         pieces.taken = bytes.length;
@@ -46,7 +50,7 @@ final class ChunkedBytes extends OutputStream {
             byte[] last = pieces.isEmpty() ? null : pieces.get(pieces.size() - 1);
             if (last == null || taken == last.length) {
                 // Writers have buffers of their own, so the first write is often the whole of a short response.
-                last = new byte[length == 0 ? Math.min(PIECE, end - from) : PIECE];
+                last = new byte[(int) Math.min(PIECE, Math.max(end - from, GROWTH * length))];
                 pieces.add(last);
                 taken = 0;
             }
@@ -58,23 +62,44 @@ final class ChunkedBytes extends OutputStream {
         }
     }
 
+    /** Puts a few bytes in front of those that were written. There must be some. */
+    public void prepend(byte[] bytes) {
+        byte[] first = pieces.get(0);
+        pieces.set(
+                0,
+                ByteBuffer.allocate(bytes.length + first.length)
+                        .put(bytes)
+                        .put(first)
+                        .array());
+        taken += pieces.size() == 1 ? bytes.length : 0;
+        length += bytes.length;
+    }
+
+    /** Frees the unused end of the last piece. */
+    public void trim() {
+        int last = pieces.size() - 1;
+        if (last >= 0 && taken < pieces.get(last).length) {
+            pieces.set(last, Arrays.copyOf(pieces.get(last), taken));
+        }
+    }
+
     /** The number of bytes. */
-    int length() {
+    public int length() {
         return length;
     }
 
     /** Reads the bytes from the beginning. Can be called repeatedly. */
-    Stream stream() {
+    public Stream stream() {
         return new Stream(this);
     }
 
     /** All bytes in one array. */
-    byte[] toByteArray() {
+    public byte[] toByteArray() {
         return stream().readAllBytes();
     }
 
     /** Reads the bytes, or returns the pieces without copying them. */
-    static final class Stream extends InputStream implements ChunkedResponseWriter.Source {
+    public static final class Stream extends InputStream {
         private final ChunkedBytes pieces;
         private int piece;
         private int at;
@@ -122,7 +147,6 @@ final class ChunkedBytes extends OutputStream {
         }
 
         /** Returns the next bytes without copying them, at most this many; empty at the end. */
-        @Override
         public ByteBuffer next(int most) {
             if (left == 0) {
                 return ByteBuffer.allocate(0);

@@ -1,4 +1,4 @@
-package io.blockdb.server.http;
+package io.blockdb.server.net;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -20,6 +20,7 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.ActivityReader;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
@@ -32,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -245,7 +247,14 @@ public final class CrossShardReads {
     }
 
     Source.History history(Source.HistoryRange span, Cut cut) throws IOException {
-        return router.read(router.layout().shardOf(span.table(), span.key()), source -> source.history(span, cut));
+        return router.read(router.layout().shardOf(span.table(), span.key()), source -> {
+            try {
+                return source.revisions(span, cut);
+            } catch (NotServedException e) {
+                // The member may be of a release that sends all values along.
+                return source.history(span, cut);
+            }
+        });
     }
 
     byte @Nullable [] keyAt(TableName table, int shard, long sequence) throws IOException {
@@ -278,8 +287,8 @@ public final class CrossShardReads {
      *
      * @param expected about how many will be read
      */
-    public MergedRows list(ShardScanSpec spec, int expected, Cut cut) throws IOException {
-        return new MergedRows(router, spec, expected, cut);
+    public MergedRows list(ShardScanSpec spec, int expected, Cut cut, IntConsumer memory) throws IOException {
+        return new MergedRows(router, spec, expected, cut, memory);
     }
 
     /** The number of entries in all ledgers up to a cut. */

@@ -124,7 +124,7 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
                 scan.detail() == EntryDetail.KEY,
                 scan.expired() || at.sinceExpired());
         long hiddenUntil = at.sinceExpired() && !scan.expired() ? time() : 0;
-        MergedRows rows = existing(() -> reads.list(spec, scan.expected(), cut));
+        MergedRows rows = existing(() -> reads.list(spec, scan.expected(), cut, at.values()));
         return new ScanCursor() {
             private @Nullable ShardRow row;
 
@@ -194,8 +194,9 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
         Source.History page = existing(() -> reads.history(span, cut));
         List<Entry> revisions = new ArrayList<>();
         for (Source.HistoryRow past : page.revisions()) {
+            at.values().accept(past.row().leftOut());
             revisions.add(new Entry(
-                    past.row().revision(table),
+                    reads.revision(table, past.row()),
                     reads.ledgerOf(table, key),
                     BlockRef.of(past.origin().block()),
                     Entry.Author.of(past.origin().author(), first)));

@@ -246,15 +246,40 @@ record LocalSource(LocalParticipant replica) implements Source {
     }
 
     @Override
+    public History revisions(HistoryRange span, Cut cut) throws IOException {
+        return historyPage(span, cut, VALUE_BYTES_MAX);
+    }
+
+    @Override
     public History history(HistoryRange span, Cut cut) throws IOException {
-        HistoryPage page = moment(span.table(), new Footprint().addRead(span.table(), span.key()), cut)
-                .of(span.key())
-                .history(span.table(), span.key(), span.from(), span.countMax(), span.bytesMax());
-        List<HistoryRow> revisions = new ArrayList<>();
-        for (Revision revision : page.revisions()) {
-            revisions.add(new HistoryRow(ShardRow.of(revision), origin(revision.sequence())));
-        }
-        return new History(revisions, page.next());
+        return historyPage(span, cut, Long.MAX_VALUE);
+    }
+
+    private History historyPage(HistoryRange span, Cut cut, long valueBytesMax) throws IOException {
+        TableName table = span.table();
+        byte[] key = span.key();
+        Snapshot snapshot =
+                limited(moment(table, new Footprint().addRead(table, key), cut).of(key), valueBytesMax);
+        List<HistoryRow> rows = new ArrayList<>();
+        long next = span.from();
+        long bytes = 0;
+        do {
+            try {
+                HistoryPage one = snapshot.history(table, key, next, 1, 0);
+                for (Revision revision : one.revisions()) {
+                    rows.add(new HistoryRow(ShardRow.of(revision), origin(revision.sequence())));
+                    bytes += revision.value() == null ? 0 : revision.value().length;
+                }
+                next = one.next();
+            } catch (LargeValueException e) {
+                // A page without revisions only says where the next one is.
+                long sequence = snapshot.history(table, key, next, 0, 0).next();
+                rows.add(new HistoryRow(new ShardRow(key, sequence, null, e.length, 0, -1), origin(sequence)));
+                bytes += e.length;
+                next = snapshot.history(table, key, sequence + 1, 0, 0).next();
+            }
+        } while (next >= 0 && rows.size() < span.countMax() && bytes < span.bytesMax());
+        return new History(rows, next);
     }
 
     @Override

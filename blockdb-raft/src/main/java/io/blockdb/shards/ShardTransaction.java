@@ -185,7 +185,11 @@ public final class ShardTransaction {
             this.table = table;
             this.range = range;
             this.stored = new MergedRows(
-                    router, new ShardScanSpec(table, range, false, false, cut != null), SCANNED_USUALLY, cut);
+                    router,
+                    new ShardScanSpec(table, range, false, false, cut != null),
+                    SCANNED_USUALLY,
+                    cut,
+                    bytes -> {});
             this.own = new ArrayDeque<>(written.values().stream()
                     .filter(each -> each.table().equals(table) && range.contains(each.key()))
                     .toList());

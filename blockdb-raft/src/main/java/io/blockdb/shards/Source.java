@@ -146,6 +146,10 @@ interface Source {
     /** The key of an entry, if there is such an entry in a table. */
     Optional<byte[]> keyAt(TableName table, long sequence) throws IOException;
 
+    /** A page of a history, without large values. */
+    History revisions(HistoryRange span, Cut cut) throws IOException;
+
+    /** As {@link #revisions} with all values, between members of which one does not know that. */
     History history(HistoryRange span, Cut cut) throws IOException;
 
     Page list(ShardScanSpec spec, int limit, @Nullable Cut cut) throws IOException;

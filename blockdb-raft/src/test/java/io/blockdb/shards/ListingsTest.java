@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -62,6 +63,50 @@ final class ListingsTest extends WithThreeShards {
         }
     }
 
+    @Test
+    void aScanCountsOnePageOfEachShard() throws IOException {
+        WriteBatch batch = new WriteBatch();
+        for (int i = 0; i < 300; i++) {
+            batch.put(TABLE, bytes("k" + i), new byte[10_000]);
+        }
+        commit("t", batch);
+        AtomicInteger counted = new AtomicInteger();
+        ShardScanSpec all = new ShardScanSpec(TABLE, KeyRange.all(), false, false, false);
+        MergedRows rows = shards.reads.list(all, 1_000, shards.reads.cut(), counted::addAndGet);
+        assertEquals(680_000, counted.get(), 10_000);
+        for (int i = 0; i < 300; i++) {
+            assertEquals(10_000, rows.next().value().length);
+        }
+        assertEquals(680_000, counted.get(), 10_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 100})
+    void aHistoryLeavesOutLargeValues(int countMax) throws IOException {
+        List<Integer> lengths = List.of(20_000, 5, 30_000, 40_000, 6, 50_000);
+        for (int length : lengths) {
+            commit("t" + length, new WriteBatch().put(TABLE, bytes("k"), new byte[length]));
+        }
+        List<Integer> found = new ArrayList<>();
+        for (long next = 0; next >= 0; ) {
+            Source.History page = shards.reads.history(
+                    new Source.HistoryRange(TABLE, bytes("k"), next, countMax, 45_000), shards.reads.cut());
+            assertEquals(Math.min(countMax, 3), page.revisions().size());
+            for (Source.HistoryRow past : page.revisions()) {
+                int length = shards.reads.revision(TABLE, past.row()).value().length;
+                assertEquals(length > 10 ? length : 0, past.row().leftOut());
+                found.add(length);
+            }
+            next = page.next();
+        }
+        assertEquals(lengths, found);
+    }
+
+    private void commit(String id, WriteBatch batch) throws IOException {
+        shards.decide(id, PartitionedBatch.of(shards.layout, batch));
+        shards.recover();
+    }
+
     private WriteBatch change(Map<String, Integer> now) {
         WriteBatch batch = new WriteBatch();
         random.ints(100, 200).distinct().limit(25).mapToObj(Integer::toString).forEach(key -> {
@@ -89,7 +134,8 @@ final class ListingsTest extends WithThreeShards {
             MergedRows rows = shards.reads.list(
                     new ShardScanSpec(TABLE, KeyRange.between(bytes("110"), bytes("190")), reverse, false, false),
                     1,
-                    cut);
+                    cut,
+                    bytes -> {});
             List<Map.Entry<String, Integer>> found = new ArrayList<>();
             for (ShardRow row; (row = rows.next()) != null; ) {
                 found.add(entry(row));

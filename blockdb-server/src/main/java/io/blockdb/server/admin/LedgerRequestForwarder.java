@@ -36,14 +36,33 @@ public final class LedgerRequestForwarder {
          * @throws UnavailableException if another member should be asked
          */
         Reply exchange(byte[] request) throws IOException;
+
+        /** The next part of a response whose headers have given an id. Members of 0.2.0 and older give none. */
+        Part more(String id) throws IOException;
+
+        /** Frees the parts of a response that will not be fetched. */
+        void discard(String id) throws IOException;
     }
+
+    /**
+     * Gets an answer from one member.
+     *
+     * @param <R> the answer
+     */
+    public interface Question<R> {
+        /** Asks that member. */
+        R ask(Http holder) throws IOException;
+    }
+
+    /** Further bytes of a response. */
+    public record Part(byte[] bytes, boolean last) {}
 
     /**
      * A response.
      *
      * @param status its status
      * @param headers lines such as {@code ETag: "1"}
-     * @param body its body
+     * @param body its body, or the first part of it
      */
     public record Reply(int status, List<String> headers, byte[] body) {}
 
@@ -52,9 +71,13 @@ public final class LedgerRequestForwarder {
         this.members = shards == null ? null : shards.offer(Http.class, READ_PATIENCE, shard -> new LocalHttp());
     }
 
-    /** Sets what answers the other members. Returns false if none will ask, because every member holds everything. */
-    public boolean answerWith(Http server) {
+    /** Sets what answers the other members. */
+    public void answerWith(Http server) {
         own = server;
+    }
+
+    /** Without shards, every member holds everything, and none will ask. */
+    public boolean hasShards() {
         return shards != null;
     }
 
@@ -62,15 +85,29 @@ public final class LedgerRequestForwarder {
     private final class LocalHttp implements Http {
         @Override
         public Reply exchange(byte[] request) throws IOException {
+            try {
+                return server().exchange(request);
+            } catch (UnavailableException e) {
+                throw new NotServedException(String.valueOf(e.getMessage()));
+            }
+        }
+
+        @Override
+        public Part more(String id) throws IOException {
+            return server().more(id);
+        }
+
+        @Override
+        public void discard(String id) throws IOException {
+            server().discard(id);
+        }
+
+        private Http server() throws NotServedException {
             Http server = own;
             if (server == null) {
                 throw new NotServedException("the member takes no requests now");
             }
-            try {
-                return server.exchange(request);
-            } catch (UnavailableException e) {
-                throw new NotServedException(String.valueOf(e.getMessage()));
-            }
+            return server;
         }
     }
 
@@ -84,12 +121,12 @@ public final class LedgerRequestForwarder {
      *
      * @param reads whether the request only reads, so that it may run twice
      */
-    public CompletableFuture<Reply> ask(int shard, byte[] request, boolean reads) throws IOException {
+    public <R> CompletableFuture<R> ask(int shard, boolean reads, Question<R> question) throws IOException {
         ShardService<Http> service = Objects.requireNonNull(members).service();
         return Objects.requireNonNull(shards)
                 .all()
                 .start(() -> reads
-                        ? service.call(shard, http -> http.exchange(request))
-                        : service.within(WORK_PATIENCE).callOnce(shard, http -> http.exchange(request)));
+                        ? service.call(shard, question::ask)
+                        : service.within(WORK_PATIENCE).callOnce(shard, question::ask));
     }
 }

@@ -6,22 +6,17 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.server.admin.LedgerRequestForwarder;
 import io.blockdb.server.admin.LedgerRequestForwarder.Reply;
-import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.net.ChunkedBytes;
-import io.blockdb.server.node.UnavailableException;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.StoreException;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.LocalConnector;
 import org.eclipse.jetty.server.Server;
 import org.jspecify.annotations.Nullable;
 
@@ -59,27 +54,31 @@ public final class HttpForwarder {
             HEIGHT);
 
     private final LedgerRequestForwarder holders;
-    private final boolean needed;
-    private volatile @Nullable LocalConnector connector;
+    private final MemoryBudget memory;
 
-    /** Also answers the requests that other members pass on. */
-    public HttpForwarder(LedgerRequestForwarder holders) {
+    /**
+     * The whole response of another member.
+     *
+     * @param headers lines such as {@code ETag: "1"}
+     */
+    public record Answer(int status, List<String> headers, ChunkedBytes body) {}
+
+    public HttpForwarder(LedgerRequestForwarder holders, MemoryBudget memory) {
         this.holders = holders;
-        this.needed = holders.answerWith(this::exchange);
+        this.memory = memory;
     }
 
     /** Whether the server needs the {@link #connector}. */
     boolean isNeeded() {
-        return needed;
+        return holders.hasShards();
     }
 
-    /** The connector for the server. Keys in its paths are wrapped already. */
+    /** The connector that answers the other members. Keys in its paths are wrapped already. */
     Connector connector(Server server, HttpConfiguration http) {
         HttpConfiguration roomy = new HttpConfiguration(http);
         roomy.setRequestHeaderSize(2 * http.getRequestHeaderSize());
-        LocalConnector made = new LocalConnector(server, new HttpConnectionFactory(roomy));
-        made.setIdleTimeout(0);
-        connector = made;
+        ForwardedRequestConnector made = new ForwardedRequestConnector(server, roomy);
+        holders.answerWith(made);
         return made;
     }
 
@@ -98,7 +97,8 @@ public final class HttpForwarder {
     static @Nullable String relayed(Context ctx, String header) {
         String named = ctx.header(header);
         return named != null
-                        && JettyAccess.request(ctx).getConnectionMetaData().getConnector() instanceof LocalConnector
+                        && JettyAccess.request(ctx).getConnectionMetaData().getConnector()
+                                instanceof ForwardedRequestConnector
                 ? named
                 : null;
     }
@@ -107,12 +107,13 @@ public final class HttpForwarder {
      * Has a holder of a shard answer a GET, or a POST whose body was read. No thread of the HTTP server waits, because that
      * member's may wait for this one.
      */
-    public CompletableFuture<Reply> passOn(Context ctx, int shard) throws IOException {
+    public CompletableFuture<Answer> passOn(Context ctx, int shard) throws IOException {
         boolean reads = !ctx.method().equals(HandlerType.POST);
         byte[] body = reads ? new byte[0] : RequestBodyReader.of(ctx);
         String query = ctx.queryString() == null ? "" : "?" + ctx.queryString();
         StringJoiner head = new StringJoiner("\r\n", "", "\r\n\r\n")
                 .add((reads ? "GET " : "POST ") + ctx.path() + query + " HTTP/1.0")
+                .add(ForwardedRequestConnector.IN_PARTS)
                 .add(PRINCIPAL + ": " + HttpArguments.guard(ctx).caller().id())
                 .add(GROUPS + ": "
                         + String.join(",", HttpArguments.guard(ctx).caller().groups()))
@@ -126,12 +127,45 @@ public final class HttpForwarder {
                 .bytes(head.toString().getBytes(UTF_8))
                 .bytes(body)
                 .toBytes();
-        return holders.ask(shard, request, reads);
+        return holders.ask(shard, reads, holder -> fetch(holder, request, memory));
+    }
+
+    /** Counts the parts of a long response while they arrive. */
+    static Answer fetch(LedgerRequestForwarder.Http holder, byte[] request, MemoryBudget memory) throws IOException {
+        Reply first = holder.exchange(request);
+        ChunkedBytes body = ChunkedBytes.of(first.body());
+        for (String line : first.headers()) {
+            if (line.startsWith(ForwardedRequestConnector.REST)) {
+                try (MemoryBudget.Account account = memory.forRequest()) {
+                    fetchRest(holder, line.substring(ForwardedRequestConnector.REST.length()), body, account);
+                } catch (IOException e) {
+                    // The request has run. Any other failure would allow it to run again.
+                    throw new OutcomeUnknownException("the answer of another member broke off: " + e.getMessage(), e);
+                }
+            }
+        }
+        return new Answer(first.status(), first.headers(), body);
+    }
+
+    private static void fetchRest(
+            LedgerRequestForwarder.Http holder, String id, ChunkedBytes body, MemoryBudget.Account account)
+            throws IOException {
+        try {
+            LedgerRequestForwarder.Part part;
+            do {
+                account.take(body.length() - account.held(), "this response");
+                part = holder.more(id);
+                body.write(part.bytes());
+            } while (!part.last());
+        } catch (StoreException noMemory) {
+            holder.discard(id);
+            throw noMemory;
+        }
     }
 
     /** Makes the answer of another member the response to a request. */
-    public static void send(Context ctx, Reply reply) {
-        RequestMemory.of(ctx).countResponse(reply.body().length);
+    public static void send(Context ctx, Answer reply) {
+        RequestMemory.of(ctx).countResponse(reply.body().length());
         for (String line : reply.headers()) {
             int colon = line.indexOf(':');
             if (ANSWERED.contains(line.substring(0, colon))) {
@@ -139,48 +173,6 @@ public final class HttpForwarder {
             }
         }
         ProblemMapper.answered(ctx);
-        ctx.status(reply.status()).result(ChunkedBytes.of(reply.body()).stream());
-    }
-
-    private Reply exchange(byte[] request) throws IOException {
-        LocalConnector local = connector;
-        if (local == null || !local.isRunning() || local.isShutdown()) {
-            throw new UnavailableException("the member takes no requests now");
-        }
-        ByteBuffer response;
-        try {
-            response = local.getResponse(
-                    ByteBuffer.wrap(request), LedgerRequestForwarder.WORK_PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        } catch (Exception e) {
-            throw new OutcomeUnknownException("the member did not answer the request: " + e, e);
-        }
-        if (response == null || !response.hasRemaining()) {
-            throw new OutcomeUnknownException("the member stopped before it answered", null);
-        }
-        Reply reply = parse(response);
-        if (reply.status() == HttpProblem.Kind.NOT_READY.status()) {
-            throw new UnavailableException("the member that holds it is not ready, or knows no leader");
-        }
-        return reply;
-    }
-
-    /** HTTP/1.0 has no chunks, so the body is all that follows the headers. */
-    private static Reply parse(ByteBuffer response) {
-        int status = Integer.parseInt(line(response).split(" ", -1)[1]);
-        List<String> headers = new ArrayList<>();
-        for (String line; !(line = line(response)).isEmpty(); ) {
-            headers.add(line);
-        }
-        byte[] body = new byte[response.remaining()];
-        response.get(body);
-        return new Reply(status, headers, body);
-    }
-
-    private static String line(ByteBuffer response) {
-        StringBuilder line = new StringBuilder();
-        for (byte next; (next = response.get()) != '\n'; ) {
-            line.append((char) (next & 0xff));
-        }
-        return line.toString().strip();
+        ctx.status(reply.status()).result(reply.body().stream());
     }
 }

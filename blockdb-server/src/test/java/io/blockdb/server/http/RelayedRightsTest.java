@@ -21,6 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** A request that another member answers has the rights of its caller, and no client can claim others. */
 @Timeout(600)
 final class RelayedRightsTest {
+    /** Members pass it on in several parts. */
+    private static final String LONG = "value".repeat(50_000);
+
     @Test
     @Tag("full")
     void theHolderOfTheShardChecksTheCaller(@TempDir Path temp) throws Exception {
@@ -50,7 +53,7 @@ final class RelayedRightsTest {
                     .orElseThrow());
             for (String table : List.of("open", "closed")) {
                 String key = cluster.key(table, "k", 1);
-                String put = JsonTree.text(Map.of("table", table, "key", key, "value", "v"));
+                String put = JsonTree.text(Map.of("table", table, "key", key, "value", LONG));
                 assertEquals(403, member.post("/api/v1/put", put, reader).status());
                 assertEquals(201, member.post("/api/v1/put", put, admin).status());
                 for (String path : List.of(
@@ -72,6 +75,8 @@ final class RelayedRightsTest {
                     reads.checkAtLeastOnce(path, "", table.equals("open"));
                 }
             }
+            String forwarded = "/api/v1/get/" + cluster.key("open", "k", 1) + "?table=open";
+            assertEquals(LONG, field(member.get(forwarded, reader), "value"));
             assertEquals(403, member.get("/api/v1/scan?table=_parts", admin).status());
             transactions(member, reader, admin);
             assertEquals(

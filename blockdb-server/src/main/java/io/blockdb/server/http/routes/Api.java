@@ -70,7 +70,7 @@ public record Api(
 
     private HttpServer.Application site(Executor answers, List<Route> more, @Nullable Http2Protocol grpc) {
         Duration timeout = config.get(ServerSettings.REQUEST_TIMEOUT);
-        HttpForwarder forwarder = new HttpForwarder(ledgers.holders());
+        HttpForwarder forwarder = new HttpForwarder(ledgers.holders(), memory);
         LedgerResolver targets = new LedgerResolver(ledgers.holders(), forwarder);
         SnapshotRead read = new SnapshotRead(node, ledgers.blocks(), config);
         EvidenceQueue evidence = new EvidenceQueue(ledgers.proofs(), traffic, config);

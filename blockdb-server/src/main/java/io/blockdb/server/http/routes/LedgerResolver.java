@@ -123,7 +123,7 @@ final class LedgerResolver {
             return;
         }
         ReadPoint at = SnapshotRead.current(ctx);
-        CompletableFuture<LedgerRequestForwarder.Reply> reply = target.guard()
+        CompletableFuture<HttpForwarder.Answer> reply = target.guard()
                 .confirm(at.consistency(), at.maxLagMillis())
                 .thenCompose(caller -> Task.start(() -> forwarder.passOn(ctx, target.shard())));
         HttpReplies.when(ctx, reply, answer -> HttpForwarder.send(ctx, answer));

@@ -200,20 +200,33 @@ final class ServerConnectionsIT {
      */
     @Test
     void hundredsOfLargeAnswersThatNobodyReads() throws IOException {
+        byte[] table = bytes("{\"name\":\"t\",\"policy\":\"versioned\",\"proved\":true}");
+        assertEquals(
+                201,
+                RawHttp.send(server.port(), RawHttp.post("/api/v1/tables", table))
+                        .status());
         try (BlockDbClient client = server.client().build()) {
-            client.put(Key.of("large"), new byte[3 * MIB]);
+            client.put(Key.of("t", "large"), new byte[4 * MIB]);
         }
         List<String> targets = List.of(
-                "/api/v1/get/large?raw=true",
-                "/api/v1/get/large?encoding=base64",
-                "/api/v1/get/large?receipt=true",
-                "/api/v1/receipt/large",
-                "/api/v1/history/large",
+                "/api/v1/get/large?table=t&raw=true",
+                "/api/v1/get/bGFyZ2U=?table=t&encoding=base64",
+                "/api/v1/get/large?table=t&receipt=true",
+                "/api/v1/receipt/large?table=t",
+                "/api/v1/state/key/large?table=t",
+                "/api/v1/history/large?table=t",
+                "/t/store",
                 "/openapi.json");
         for (int i = 0; i < 900; i++) {
             ask(targets.get(i % targets.size()));
         }
         serves("g");
+        // The heap must last until the last request has its answer or its refusal.
+        for (int i = 0; i < sockets.size(); i++) {
+            sockets.get(i).setSoTimeout(RawHttp.TIMEOUT_MILLIS);
+            String status = new String(sockets.get(i).getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
+            assertTrue(status.matches("HTTP/1.1 (200|429)"), targets.get(i % targets.size()) + " got '" + status + "'");
+        }
     }
 
     /** More clients than threads announce a body and do not send it. */

@@ -3,6 +3,7 @@ package io.blockdb.proof;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.JsonWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;

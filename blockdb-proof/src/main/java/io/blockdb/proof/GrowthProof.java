@@ -1,6 +1,7 @@
 package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.JsonWriter;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

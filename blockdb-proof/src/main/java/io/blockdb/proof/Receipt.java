@@ -1,6 +1,7 @@
 package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.JsonWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.JsonWriter;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.proof.evidence.ProvedMoment;
 import java.util.List;
@@ -76,10 +77,10 @@ class MomentProofTest {
     void aHeaderCanStandForAReceipt() throws Exception {
         Receipt block = ledger.receipt(1, 0);
         StringBuilder json = new StringBuilder("{\"ledgers\":[{\"height\":1,\"new\":1");
-        Receipt.appendString(json, "checkpoint", block.checkpoint());
+        json.append(JsonWriter.toText(field -> field.string("checkpoint", block.checkpoint())));
         json.append(",\"block\":null,\"next\":" + ledger.receipt(2, 0).toJson() + "}],\"late\":[\"x\"],\"new\":2");
         json.append(",\"headers\":[{\"header\":\"" + CanonicalBase64.encode(block.header()) + "\"");
-        Receipt.appendHashes(json, "block_path", block.blockPath());
+        json.append(JsonWriter.toText(field -> field.hashes("block_path", block.blockPath())));
         MomentProof proof = MomentProof.parse(bytes(json + "}]}"));
         assertStrictJson(json + "}]}", MomentProof::parse);
         assertEquals(List.of(MomentProof.Header.of(block)), proof.headers());

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.JsonWriter;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -33,8 +34,8 @@ class ProofExportCheckerTest {
             for (SmallLedger.Entry each : ledger.blocks.get(height)) {
                 boolean hidden = "hidden".equals(each.value());
                 text.append("{\"entry\":\"" + CanonicalBase64.encode(each.leaf()) + "\"");
-                Receipt.appendBytes(text, "value", hidden ? null : each.content());
-                Receipt.appendBytes(text, "salt", hidden ? null : each.salt());
+                text.append(JsonWriter.toText(field -> field.bytes("value", hidden ? null : each.content())));
+                text.append(JsonWriter.toText(field -> field.bytes("salt", hidden ? null : each.salt())));
                 text.append("}\n");
             }
         }

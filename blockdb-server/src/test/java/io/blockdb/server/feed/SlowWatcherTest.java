@@ -80,6 +80,24 @@ final class SlowWatcherTest {
     }
 
     @Test
+    void eventsOfSeveralPiecesArriveWhole() throws Exception {
+        try (FeedFixture db = FeedFixture.in(directory, limits(Duration.ofSeconds(60)))) {
+            Wire slow = Wire.stuck();
+            db.watch(all(db), slow);
+            List<String> values = List.of("a", "b".repeat(8_100), "c", "é😀".repeat(40_000), "d");
+            for (int i = 0; i < values.size(); i++) {
+                db.put("k" + i, values.get(i));
+            }
+            slow.unstick();
+            Received received = slow.awaitEvents(values.size());
+            for (int i = 0; i < values.size(); i++) {
+                assertTrue(
+                        received.events().get(i).data().contains("\"value\":\"" + values.get(i) + "\","), "event " + i);
+            }
+        }
+    }
+
+    @Test
     void watcherThatReadsAgainInTimeGetsTheReason() throws Exception {
         try (FeedFixture db = FeedFixture.in(directory, limits(Duration.ofMillis(20)))) {
             Wire slow = Wire.stuck();

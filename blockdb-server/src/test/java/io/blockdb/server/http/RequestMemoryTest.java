@@ -65,6 +65,23 @@ class RequestMemoryTest {
     }
 
     @Test
+    void aListingCountsTheEscapesOfItsValues(@TempDir Path directory) throws Exception {
+        try (TrialServer server = new TrialServer(directory);
+                MemoryBudget.Account others = server.memory.forRequest()) {
+            server.node().database().put(TableName.of("letters"), new byte[] {'k'}, LONG.getBytes(UTF_8));
+            server.node().database().put(TableName.of("zeros"), new byte[] {'k'}, new byte[LONG.length()]);
+            for (String table : List.of("letters", "zeros")) {
+                server.node().database().put(TableName.of(table), new byte[] {'l'}, new byte[1]);
+            }
+            others.take(server.memory.max() - 4L * LONG.length(), "others");
+            RunningServer http = RunningServer.at(server.port());
+            assertEquals(200, http.get("/letters/store").status());
+            ShardedServers.await("its memory is given back", () -> server.memory.taken() == others.held());
+            assertEquals(429, http.get("/zeros/store").status());
+        }
+    }
+
+    @Test
     void theLongAnswerToAWriteIsNotRefused(@TempDir Path directory) throws Exception {
         try (TrialServer server = new TrialServer(directory);
                 MemoryBudget.Account others = server.memory.forRequest()) {

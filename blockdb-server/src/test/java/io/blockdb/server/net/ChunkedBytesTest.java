@@ -84,6 +84,29 @@ class ChunkedBytesTest {
     }
 
     @Test
+    void bytesCanBePutInFront() {
+        for (int length : new int[] {1, 9_000, 3 * ChunkedBytes.PIECE + 1}) {
+            byte[] all = new byte[10 + length];
+            new Random(length).nextBytes(all);
+            ChunkedBytes pieces = new ChunkedBytes();
+            pieces.write(all, 10, length);
+            pieces.prepend(Arrays.copyOf(all, 10));
+            pieces.trim();
+            assertArrayEquals(all, pieces.toByteArray());
+        }
+    }
+
+    @Test
+    void trimmedBytesTakeOnlyTheirLength() {
+        ChunkedBytes pieces = new ChunkedBytes();
+        pieces.write(new byte[ChunkedBytes.PIECE + 5], 0, ChunkedBytes.PIECE + 5);
+        pieces.trim();
+        ChunkedBytes.Stream stream = pieces.stream();
+        assertEquals(ChunkedBytes.PIECE, stream.next(Integer.MAX_VALUE).capacity());
+        assertEquals(5, stream.next(Integer.MAX_VALUE).capacity());
+    }
+
+    @Test
     void bufferedBytesAreNotCopied() {
         byte[] there = new byte[1 << 20];
         Arrays.fill(there, (byte) 7);

@@ -1,9 +1,7 @@
-package io.blockdb.proof;
+package io.blockdb.base;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.base.ByteWriter;
-import io.blockdb.base.Hash;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,8 +14,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes the JSON of a proof to a stream, in UTF-8 and without white space. Its memory does not grow with the values. A
  * method that takes a name writes a comma and then that field.
+ *
+ * @hidden
  */
-final class JsonWriter {
+@Internal
+public final class JsonWriter {
     /** Bytes that are encoded at once. A multiple of three, so that only the last slice has padding. */
     private static final int SLICE = 3 << 10;
 
@@ -28,7 +29,8 @@ final class JsonWriter {
     private final OutputStream out;
 
     /** Writes one proof. */
-    interface Document {
+    public interface Document {
+        /** Writes all of it. */
         void write(JsonWriter json) throws IOException;
     }
 
@@ -36,13 +38,15 @@ final class JsonWriter {
         this.out = out;
     }
 
-    static void write(OutputStream out, Document document) throws IOException {
+    /** Writes a document to a stream, which stays open. */
+    public static void write(OutputStream out, Document document) throws IOException {
         JsonWriter json = new JsonWriter(out);
         document.write(json);
         json.drain();
     }
 
-    static byte[] toBytes(Document document) {
+    /** A document in UTF-8. */
+    public static byte[] toBytes(Document document) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try {
             write(out, document);
@@ -52,21 +56,24 @@ final class JsonWriter {
         return out.toByteArray();
     }
 
-    static String toText(Document document) {
+    /** A document as text. */
+    public static String toText(Document document) {
         return new String(toBytes(document), UTF_8);
     }
 
     /** Writes text that is JSON already. */
-    JsonWriter raw(String json) {
+    public JsonWriter raw(String json) {
         buffer.bytes(json.getBytes(UTF_8));
         return this;
     }
 
-    void number(String name, long number) {
+    /** Writes a field with a number. */
+    public void number(String name, long number) {
         name(name).raw(Long.toString(number));
     }
 
-    void string(String name, String text) {
+    /** Writes a field with a text. */
+    public void string(String name, String text) {
         name(name).raw("\"");
         for (byte next : text.getBytes(UTF_8)) {
             if (next == '"' || next == '\\') {
@@ -82,7 +89,8 @@ final class JsonWriter {
         raw("\"");
     }
 
-    void bytes(String name, byte @Nullable [] bytes) throws IOException {
+    /** Writes a field with bytes in base64, or with null. */
+    public void bytes(String name, byte @Nullable [] bytes) throws IOException {
         if (bytes == null) {
             name(name).raw("null");
         } else {
@@ -90,7 +98,8 @@ final class JsonWriter {
         }
     }
 
-    void list(String name, List<byte[]> items) throws IOException {
+    /** Writes a field with an array of strings in base64. */
+    public void list(String name, List<byte[]> items) throws IOException {
         name(name).raw("[");
         for (int i = 0; i < items.size(); i++) {
             raw(i == 0 ? "" : ",").base64(items.get(i));
@@ -98,12 +107,13 @@ final class JsonWriter {
         raw("]");
     }
 
-    void hashes(String name, List<Hash> hashes) throws IOException {
+    /** As {@link #list}, for hashes. */
+    public void hashes(String name, List<Hash> hashes) throws IOException {
         list(name, hashes.stream().map(Hash::toBytes).toList());
     }
 
     /** Writes bytes as a string. */
-    void base64(byte[] bytes) throws IOException {
+    public void base64(byte[] bytes) throws IOException {
         buffer.u8('"');
         for (int at = 0; at < bytes.length; at += SLICE) {
             buffer.bytes(Base64.getEncoder().encode(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + SLICE))));

@@ -12,6 +12,7 @@ import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Snapshot;
+import io.blockdb.raft.calls.Calls;
 import io.blockdb.service.ActivityReader;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
@@ -139,6 +140,7 @@ interface Source {
     Optional<CrossShardReads.LocatedRow> find(TableName table, byte[] key, @Nullable Cut cut) throws IOException;
 
     /** The entry of a key with a sequence, with its value however large. */
+    @Calls.LargeAnswer
     ShardRow fetch(TableName table, byte[] key, long sequence) throws IOException;
 
     Origin origin(long sequence) throws IOException;

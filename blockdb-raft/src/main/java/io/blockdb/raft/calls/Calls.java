@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
@@ -24,6 +25,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +43,11 @@ public final class Calls {
     private static final MethodDescriptor<byte[], byte[]> CALL =
             Rpc.method(NAME, "Call", MethodDescriptor.MethodType.UNARY);
 
+    /** The heap that a member needs for each {@link LargeAnswer} that it makes at the same time. */
+    private static final long HEAP_OF_A_TURN = 128 << 20;
+
+    private final Semaphore turns =
+            new Semaphore((int) Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_OF_A_TURN), true);
     private final MemberChannels channels;
     private final Executor workers;
     private final Map<String, Endpoint> served = new ConcurrentHashMap<>();
@@ -50,6 +57,13 @@ public final class Calls {
     public @interface ReleasedAs {
         String value();
     }
+
+    /**
+     * Marks a method whose answer may have megabytes. Only a few such answers are made at once, because each takes several
+     * copies. The method must not call another one with this mark.
+     */
+    @Retention(RetentionPolicy.RUNTIME)
+    public @interface LargeAnswer {}
 
     private record Endpoint(Object target, Method method) {}
 
@@ -119,15 +133,12 @@ public final class Calls {
     public ServerServiceDefinition service() {
         return ServerServiceDefinition.builder(NAME)
                 .addMethod(
-                        CALL,
-                        ServerCalls.asyncUnaryCall((request, out) -> workers.execute(() -> {
-                            out.onNext(answer(request));
-                            out.onCompleted();
-                        })))
+                        CALL, ServerCalls.asyncUnaryCall((request, out) -> workers.execute(() -> answer(request, out))))
                 .build();
     }
 
-    private byte[] answer(byte[] request) {
+    private void answer(byte[] request, StreamObserver<byte[]> caller) {
+        boolean large = false;
         ByteWriter out = new ByteWriter(256);
         try {
             ByteReader in = new ByteReader("a call between members", 0, request, 0, request.length);
@@ -141,6 +152,10 @@ public final class Calls {
             for (int i = 0; i < types.length; i++) {
                 arguments[i] = WireCodec.read(in, types[i]);
             }
+            large = call.method.isAnnotationPresent(LargeAnswer.class);
+            if (large) {
+                turns.acquireUninterruptibly();
+            }
             WireCodec.write(out, CallFailure.class, null);
             WireCodec.write(out, call.method.getGenericReturnType(), call.method.invoke(call.target, arguments));
         } catch (IOException | ReflectiveOperationException | RuntimeException e) {
@@ -149,6 +164,13 @@ public final class Calls {
             out.clear();
             WireCodec.write(out, CallFailure.class, CallFailure.of(failure));
         }
-        return out.toBytes();
+        try {
+            caller.onNext(out.toBytes());
+            caller.onCompleted();
+        } finally {
+            if (large) {
+                turns.release();
+            }
+        }
     }
 }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -38,6 +39,9 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
 
     /** A part takes no further write once it has this size. */
     private static final int PART = 2 * ChunkedResponseWriter.PART;
+
+    /** The rest of a response is dropped if nobody fetches a part for this long. */
+    private static final long ABANDONED_MILLIS = 10_000;
 
     private final Map<String, Exchange> unfinished = new ConcurrentHashMap<>();
 
@@ -135,6 +139,8 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
         @GuardedBy("this")
         private boolean complete;
 
+        private volatile boolean inSeveralParts;
+
         Exchange(int partSize) {
             this.partSize = partSize;
         }
@@ -145,6 +151,11 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
             try {
                 Part next = await();
                 more = !next.last();
+                if (more && !inSeveralParts) {
+                    inSeveralParts = true;
+                    notIdle();
+                    setIdleTimeout(ABANDONED_MILLIS);
+                }
                 return next;
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -197,6 +208,15 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
             complete = part.length() > 0;
             ended = true;
             notifyAll();
+        }
+
+        @Override
+        protected void onIdleExpired(TimeoutException timeout) {
+            if (inSeveralParts) {
+                close(timeout);
+            } else {
+                super.onIdleExpired(timeout);
+            }
         }
 
         @Override

@@ -108,9 +108,25 @@ final class ForwardedResponseTest {
         Reply first = holder.exchange(request(body.length, ForwardedRequestConnector.IN_PARTS));
         assertTrue(sent.get() <= 3 * PART, sent + " bytes were taken");
 
-        String id = first.headers().get(first.headers().size() - 1).substring(ForwardedRequestConnector.REST.length());
+        String id = restOf(first);
         holder.discard(id);
         assertThrows(OutcomeUnknownException.class, () -> holder.more(id));
+    }
+
+    @Test
+    void aRestThatNobodyFetchesIsDropped() throws Exception {
+        Reply first = holder.exchange(request(body.length, ForwardedRequestConnector.IN_PARTS));
+        for (EndPoint connection : holder.getConnectedEndPoints()) {
+            assertTrue(connection.getIdleTimeout() > 0);
+            connection.setIdleTimeout(1);
+        }
+        ShardedServers.await(
+                "the rest is dropped", () -> holder.getConnectedEndPoints().isEmpty());
+        assertThrows(OutcomeUnknownException.class, () -> holder.more(restOf(first)));
+    }
+
+    private static String restOf(Reply first) {
+        return first.headers().get(first.headers().size() - 1).substring(ForwardedRequestConnector.REST.length());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.net.SlicingEndPoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -44,7 +45,7 @@ final class HttpConnector extends ServerConnector {
         return socket;
     }
 
-    private static final class Socket extends SocketChannelEndPoint {
+    private static final class Socket extends SlicingEndPoint {
         private final ManagedSelector selector;
         private volatile boolean inSelector;
         private volatile boolean hasRead;

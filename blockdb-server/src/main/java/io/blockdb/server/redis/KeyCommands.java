@@ -7,6 +7,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import io.blockdb.service.Entry;
 import io.blockdb.service.HostedStore;
+import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
@@ -241,8 +242,15 @@ final class KeyCommands {
         }
         byte[] key = request.at(1);
         TableName table = session.table();
-        Moment moment = Task.await(session.client().store().read(ReadPoint.NOW.only(table, key)));
-        Moment.History page = moment.history(table, key, from, (int) count, HISTORY_BYTES_MAX);
+        try (MemoryBudget.Account memory = session.services().memory().forRequest()) {
+            ReadPoint now = ReadPoint.NOW.announcing(
+                    length -> memory.take((long) RedisCommandRunner.VALUE_COPIES * length, "this history"));
+            Moment moment = Task.await(session.client().store().read(now.only(table, key)));
+            write(moment.history(table, key, from, (int) count, HISTORY_BYTES_MAX), reply);
+        }
+    }
+
+    private static void write(Moment.History page, RedisReply reply) {
         reply.array(page.revisions().size());
         for (Entry entry : page.revisions()) {
             Revision revision = entry.revision();

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: as {@link RedisSession}. No thread waits for a commit or a lock.
  */
 final class RedisCommandRunner {
+    /** A value is in memory as the ledger or another member gives it, and by itself. */
+    static final int VALUE_COPIES = 2;
+
     static final CompletableFuture<?> DONE = CompletableFuture.completedFuture(true);
 
     private static final int ATTEMPTS_MAX = 100;
@@ -67,7 +70,7 @@ final class RedisCommandRunner {
         this.memory = account;
         this.now = ReadPoint.NOW.announcing(length -> {
             account.close();
-            account.take(length, "this value");
+            account.take((long) VALUE_COPIES * length, "this value");
         });
     }
 

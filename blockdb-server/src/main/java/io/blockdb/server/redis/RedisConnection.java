@@ -308,7 +308,7 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
             lastWords = null;
         }
         if (reply.size() > 0) {
-            ByteBuffer output = ByteBuffer.wrap(reply.array(), 0, reply.size());
+            ByteBuffer[] output = reply.buffers();
             try {
                 if (!getEndPoint().flush(output)) {
                     writing = true;

@@ -1,10 +1,13 @@
 package io.blockdb.server.redis;
 
+import io.blockdb.server.net.ChunkedBytes;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.StoreException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +25,12 @@ final class RedisReply {
     /** Replies up to this many bytes are not counted: the number of connections limits them. */
     private static final int SMALL = 4 << 10;
 
+    /** A long reply is in pages, for the reason that {@link ChunkedBytes} gives. The first page grows to this size. */
+    private static final int PAGE = 64 << 10;
+
     private final MemoryBudget.Account memory;
-    private byte[] bytes = new byte[KEPT];
+    private byte[][] pages = {new byte[KEPT]};
+    private int capacity = KEPT;
     private int size;
     private int protocol = 2;
 
@@ -51,42 +58,62 @@ final class RedisReply {
     }
 
     /** Removes everything behind a place, and returns it. */
-    byte[] cut(int from) {
-        byte[] rest = Arrays.copyOfRange(bytes, from, size);
+    ChunkedBytes.Stream cut(int from) {
+        ChunkedBytes rest = new ChunkedBytes();
+        for (int at = from; at < size; at = from + rest.length()) {
+            rest.write(pages[at / PAGE], at % PAGE, Math.min(size - at, PAGE - at % PAGE));
+        }
         size = from;
-        return rest;
+        return rest.stream();
     }
 
-    /** Appends a part of what was {@link #cut}. It says what was committed, so it never fails for lack of memory. */
-    void restore(byte[] cut, int from, int to) {
-        grow(to - from, true);
-        System.arraycopy(cut, from, bytes, size, to - from);
-        size += to - from;
+    /** Appends the next bytes of what was {@link #cut}. It says what was committed, so it never fails for lack of memory. */
+    void restore(ChunkedBytes.Stream cut, int length) {
+        Objects.checkFromIndexSize(0, length, cut.available());
+        grow(length, true);
+        for (int end = size + length; size < end; ) {
+            size += cut.read(pages[size / PAGE], size % PAGE, Math.min(end - size, PAGE - size % PAGE));
+        }
     }
 
     /** Lets {@code head} write a few bytes, and moves them to an earlier place. */
     void insert(int place, Runnable head) {
         int end = size;
         head.run();
-        byte[] written = Arrays.copyOfRange(bytes, end, size);
-        System.arraycopy(bytes, place, bytes, place + written.length, end - place);
-        System.arraycopy(written, 0, bytes, place, written.length);
+        byte[] written = cut(end).readAllBytes();
+        for (int at = end - 1; at >= place; at--) {
+            set(at + written.length, get(at));
+        }
+        size = place;
+        raw(written);
+        size = end + written.length;
     }
 
     /** Whether an array begins at this place. */
     boolean isArrayAt(int place) {
-        return place + 1 < size && bytes[place] == '*' && bytes[place + 1] != '-';
+        return place + 1 < size && get(place) == '*' && get(place + 1) != '-';
     }
 
-    /** The array whose first {@link #size} bytes are the reply. */
-    byte[] array() {
-        return bytes;
+    private byte get(int place) {
+        return pages[place / PAGE][place % PAGE];
+    }
+
+    private void set(int place, int value) {
+        pages[place / PAGE][place % PAGE] = (byte) value;
+    }
+
+    /** The reply, without a copy. */
+    ByteBuffer[] buffers() {
+        ByteBuffer[] buffers = new ByteBuffer[(size + PAGE - 1) / PAGE];
+        Arrays.setAll(buffers, page -> ByteBuffer.wrap(pages[page], 0, Math.min(PAGE, size - page * PAGE)));
+        return buffers;
     }
 
     /** Forgets everything, because it was sent or never will be. */
     void clear() {
-        if (bytes.length > SMALL) {
-            bytes = new byte[KEPT];
+        if (capacity > SMALL) {
+            pages = new byte[][] {new byte[KEPT]};
+            capacity = KEPT;
             memory.close();
         }
         size = 0;
@@ -102,11 +129,11 @@ final class RedisReply {
     }
 
     private void grow(int more, boolean always) {
-        if (bytes.length - size >= more) {
+        if (capacity - size >= more) {
             return;
         }
-        long length = Math.max((long) size + more, 2L * bytes.length);
-        if (length > SMALL && (length > Integer.MAX_VALUE - 8 || !memory.tryTake(length - memory.held()))) {
+        long length = inPages(Math.max((long) size + more, Math.min(PAGE, 2L * capacity)));
+        if (length > SMALL && (length > Integer.MAX_VALUE - PAGE || !memory.tryTake(length - memory.held()))) {
             if (!always) {
                 boolean later = memory.canEverHold(length);
                 throw new StoreException(
@@ -114,35 +141,52 @@ final class RedisReply {
                         "there is not enough memory for such a large answer" + (later ? " now" : "")
                                 + ": ask for less at once, for example with SCAN");
             }
-            length = (long) size + more + SMALL;
+            length = inPages((long) size + more + SMALL);
         }
-        bytes = Arrays.copyOf(bytes, (int) length);
+        capacity = (int) length;
+        if (pages[0].length < PAGE) {
+            pages[0] = Arrays.copyOf(pages[0], Math.min(PAGE, capacity));
+        }
+        int before = pages.length;
+        pages = Arrays.copyOf(pages, Math.max(1, capacity / PAGE));
+        for (int page = before; page < pages.length; page++) {
+            pages[page] = new byte[PAGE];
+        }
+    }
+
+    /** Rounds a length above one page up to whole pages. */
+    private static long inPages(long length) {
+        return length <= PAGE ? length : (length + PAGE - 1) / PAGE * PAGE;
     }
 
     private RedisReply raw(byte[] encoded) {
         reserve(encoded.length);
-        System.arraycopy(encoded, 0, bytes, size, encoded.length);
-        size += encoded.length;
+        for (int at = 0; at < encoded.length; ) {
+            int count = Math.min(encoded.length - at, PAGE - size % PAGE);
+            System.arraycopy(encoded, at, pages[size / PAGE], size % PAGE, count);
+            at += count;
+            size += count;
+        }
         return this;
     }
 
     private void line(char type, String text) {
         reserve(text.length() + 3);
-        bytes[size++] = (byte) type;
+        set(size++, type);
         for (int i = 0; i < text.length(); i++) {
-            bytes[size++] = (byte) text.charAt(i);
+            set(size++, text.charAt(i));
         }
-        bytes[size++] = '\r';
-        bytes[size++] = '\n';
+        set(size++, '\r');
+        set(size++, '\n');
     }
 
     private void line(char type, long number) {
         if (number >= 0 && number < 10) {
             reserve(4);
-            bytes[size++] = (byte) type;
-            bytes[size++] = (byte) ('0' + number);
-            bytes[size++] = '\r';
-            bytes[size++] = '\n';
+            set(size++, type);
+            set(size++, '0' + (int) number);
+            set(size++, '\r');
+            set(size++, '\n');
         } else {
             line(type, Long.toString(number));
         }
@@ -174,10 +218,9 @@ final class RedisReply {
     RedisReply bulk(byte[] value) {
         reserve(value.length + 16);
         line('$', value.length);
-        System.arraycopy(value, 0, bytes, size, value.length);
-        size += value.length;
-        bytes[size++] = '\r';
-        bytes[size++] = '\n';
+        raw(value);
+        set(size++, '\r');
+        set(size++, '\n');
         return this;
     }
 

@@ -6,6 +6,7 @@ import io.blockdb.server.config.RedisSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.net.SlicingEndPoint;
 import io.blockdb.server.net.TlsContext;
 import io.blockdb.server.net.WriteResponseExecutor;
 import io.blockdb.server.node.Node;
@@ -197,7 +198,7 @@ public final class RedisServer implements AutoCloseable {
     }
 
     /** The end of a connection, which knows its selector. */
-    private static final class SelectorEndPoint extends SocketChannelEndPoint {
+    private static final class SelectorEndPoint extends SlicingEndPoint {
         final ManagedSelector selector;
 
         SelectorEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {

@@ -1,6 +1,7 @@
 package io.blockdb.server.redis;
 
 import io.blockdb.base.TableName;
+import io.blockdb.server.net.ChunkedBytes;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.Task;
@@ -302,7 +303,7 @@ final class RedisSession {
     /** Runs the commands of a committed transaction that are not about keys, and puts their replies in their places. */
     private boolean runOthers(AtomicCommands work) {
         int[] places = Objects.requireNonNull(work.places());
-        byte[] ofKeys = reply.cut(places[0]);
+        ChunkedBytes.Stream ofKeys = reply.cut(places[0]);
         Deadline deadline = services.deadline();
         for (int i = 0; i < places.length; i++) {
             RedisCall call = work.calls().get(i);
@@ -310,10 +311,7 @@ final class RedisSession {
             int begin = reply.size();
             try {
                 if (control == null) {
-                    reply.restore(
-                            ofKeys,
-                            places[i] - places[0],
-                            i + 1 < places.length ? places[i + 1] - places[0] : ofKeys.length);
+                    reply.restore(ofKeys, i + 1 < places.length ? places[i + 1] - places[i] : ofKeys.available());
                 } else {
                     deadline.run();
                     control.run(this, call.request(), reply);

@@ -128,6 +128,17 @@ class RedisLimitsTest {
     }
 
     @Test
+    void aHistoryIsCountedBeforeItIsRead() throws IOException {
+        try (MemoryBudget.Account others = MEMORY.forRequest();
+                RespClient client = connect()) {
+            client.ask("SET", "past", "x".repeat(100_000));
+            assertEquals("+PONG", client.say("PING"));
+            others.take(BUDGET - 150_000, "other faces");
+            assertTrue(client.say("BLOCKDB.HISTORY past").startsWith(NO_MEMORY + " for this history"));
+        }
+    }
+
+    @Test
     void aCommandThatFindsNoMemoryEndsItsConnection() throws IOException {
         try (MemoryBudget.Account others = MEMORY.forRequest();
                 RespClient client = connect()) {

@@ -56,6 +56,7 @@ final class GrpcConnectionFactory extends AbstractHTTP2ServerConnectionFactory i
         setInitialStreamRecvWindow(Http2Protocol.WINDOW);
         setInitialSessionRecvWindow(CONNECTION_WINDOW);
         setStreamIdleTimeout(-1); // gRPC limits the time of its calls.
+        setFlowControlStrategyFactory(GrpcFlowControl::new);
         setConnectProtocolEnabled(false);
         setRateControlFactory(new WindowRateControl.Factory(SMALL_FRAMES_MAX));
     }
@@ -91,6 +92,8 @@ final class GrpcConnectionFactory extends AbstractHTTP2ServerConnectionFactory i
             return null;
         }
         HTTP2ServerConnection connection = (HTTP2ServerConnection) newConnection(connector, endPoint);
+        connection.getSession().addEventListener((GrpcFlowControl)
+                connection.getSession().getFlowControlStrategy());
         return connection.upgrade(request, response) ? connection : null;
     }
 }

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Notices why a member does not follow its leader, and repairs what can be repaired: a {@link ApplyStall}, a lack of
- * {@link ReplicationProgress}, a dead connection, or a division that Ratis has closed while the member was joining. Any
- * other failure lasts until the process ends.
+ * {@link ReplicationProgress}, a dead connection, or a division that Ratis has closed while the member was joining or
+ * leaving. Any other failure lasts until the process ends.
  *
  * <p>Threading: {@link #check} and {@link #repair} each in one thread at a time; the other methods in any.
  */
@@ -187,8 +187,8 @@ public final class FaultMonitor {
             return;
         }
         if (!group.hasStopped()) {
-            watchdog.check(group.peers().stream().anyMatch(group::isSelf) ? progress.stalledMillis() : 0);
-        } else if (entered) {
+            watchdog.check(isListed() ? progress.stalledMillis() : 0);
+        } else if (entered && isListed()) {
             Throwable cause = new IOException("Raft has stopped on this member; the messages before this one say why");
             LOG.error("{} has left its group: {}", nodeId, cause.getMessage());
             fail(cause);
@@ -197,13 +197,17 @@ public final class FaultMonitor {
         }
     }
 
+    private boolean isListed() {
+        return group.peers().stream().anyMatch(group::isSelf);
+    }
+
     /**
-     * Ratis closes a division whose election timeout ends before it has the entry that makes it a member. The leader may
-     * count on its vote by then, so the division must come back with the same id and log.
+     * Ratis closes a division whose election timeout ends while its list of members lacks it, because it joins or leaves. The next
+     * leader may need its vote, so the division must come back with the same id and log.
      */
     private void reopen() {
         String name = GroupIds.name(group.shard());
-        LOG.warn("Raft has stopped on {} while it was joining {}, and is started again", nodeId, name);
+        LOG.warn("Raft has stopped on {} while it was joining or leaving {}, and is started again", nodeId, name);
         try {
             restart();
         } catch (IOException e) {

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.raft.calls.MemberChannels;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * outcome it closes, and the appender of Ratis sends the same entries. That appender also sends all heartbeats and large
  * entries. Only one of the two has entries under way.
  *
- * <p>Threading: any thread. No lock of Ratis but that of the log is taken while this one is held.
+ * <p>Threading: any thread. No lock of Ratis but those of the log and the list of members is taken while this one is held.
  */
 final class DirectAppender {
     private static final Logger LOG = LoggerFactory.getLogger(DirectAppender.class);
@@ -49,6 +50,7 @@ final class DirectAppender {
     private final FollowerInfo follower;
     private final RaftLog log;
     private final MemberChannels channels;
+    private final UnaryOperator<List<LogEntryProto>> sendable;
 
     @GuardedBy("this")
     private @Nullable Stream stream;
@@ -60,11 +62,13 @@ final class DirectAppender {
     @GuardedBy("this")
     private long leftUpTo = RaftLog.INVALID_LOG_INDEX;
 
-    DirectAppender(LogAppender appender, MemberChannels channels) {
+    /** @param sendable shortens a list to the entries that the follower may get now */
+    DirectAppender(LogAppender appender, MemberChannels channels, UnaryOperator<List<LogEntryProto>> sendable) {
         this.appender = appender;
         this.follower = appender.getFollower();
         this.log = appender.getRaftLog();
         this.channels = channels;
+        this.sendable = sendable;
     }
 
     /** One call. Its first request has no entries, so a dead connection delays none. */
@@ -158,7 +162,7 @@ final class DirectAppender {
             }
             entries.add(entry);
         }
-        return entries;
+        return sendable.apply(entries);
     }
 
     @GuardedBy("this")

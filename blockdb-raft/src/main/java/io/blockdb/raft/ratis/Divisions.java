@@ -1,7 +1,6 @@
 package io.blockdb.raft.ratis;
 
 import java.io.IOException;
-import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -12,6 +11,7 @@ import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.LifeCycle;
@@ -40,11 +40,9 @@ public final class Divisions {
         synchronized (division) { // Ratis holds this lock when a leader's message ends the start.
             try {
                 if (division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
-                    Method start = division.getClass().getDeclaredMethod("startAsPeer", RaftPeerRole.class);
-                    start.setAccessible(true);
-                    start.invoke(division, RaftPeerRole.FOLLOWER);
+                    Reflection.call(division, "startAsPeer", RaftPeerRole.FOLLOWER);
                 }
-            } catch (ReflectiveOperationException e) {
+            } catch (IOException e) {
                 throw new IllegalStateException("Ratis did not let this new member vote", e);
             }
         }
@@ -52,26 +50,18 @@ public final class Divisions {
 
     /** Tells Ratis of a list of members in its log. The caller holds the lock of the division. */
     static void adoptMembers(RaftServer.Division division, LogEntryProto entry) throws IOException {
-        try {
-            Method getState = division.getClass().getDeclaredMethod("getState");
-            getState.setAccessible(true);
-            Method adopt = getState.getReturnType().getDeclaredMethod("setRaftConf", LogEntryProto.class);
-            adopt.setAccessible(true);
-            adopt.invoke(getState.invoke(division), entry);
-        } catch (ReflectiveOperationException e) {
-            throw new IOException("Ratis did not take the members in entry " + entry.getIndex(), e);
-        }
+        Reflection.call(Reflection.call(division, "getState"), "setRaftConf", entry);
+    }
+
+    /** Whether a server is a member. During a change, only the new list counts. */
+    static boolean lists(RaftConfiguration members, RaftPeerId server) {
+        return members.getCurrentPeers().stream()
+                .anyMatch(member -> member.getId().equals(server));
     }
 
     /** Change "end of a failed handover": Ratis keeps one that fails at once, and refuses all writes until the next election. */
     public static void endTransfer(RaftServer.Division division) throws IOException {
-        try {
-            Method end = division.getClass().getDeclaredMethod("onGroupLeaderElected");
-            end.setAccessible(true);
-            end.invoke(division);
-        } catch (ReflectiveOperationException e) {
-            throw new IOException("Ratis did not end a transfer of the lead", e);
-        }
+        Reflection.call(division, "onGroupLeaderElected");
     }
 
     /** Change "early election": makes a follower a candidate now, with the request by which a leader hands over. */

@@ -2,6 +2,7 @@ package io.blockdb.raft.ratis;
 
 import io.blockdb.raft.calls.MemberChannels;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +12,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -60,7 +63,7 @@ final class FollowerAppender extends GrpcLogAppender {
             AwaitedCommits awaitedCommits) {
         super(server, state, follower);
         this.awaitedCommits = awaitedCommits;
-        this.directAppender = new DirectAppender(this, channels);
+        this.directAppender = new DirectAppender(this, channels, this::sendable);
         heartbeatMillis = Long.parseLong(server.getRaftServer().getProperties().get(PatchedRpc.HEARTBEAT));
     }
 
@@ -120,6 +123,39 @@ final class FollowerAppender extends GrpcLogAppender {
                 || awaited.get() > getRaftLog().getLastCommittedIndex();
     }
 
+    /** Whether a change is under way that removes the follower. */
+    private boolean isLeaving(RaftConfiguration members) {
+        return !members.getPreviousPeers().isEmpty() && !Divisions.lists(members, getFollowerId());
+    }
+
+    /**
+     * Change "leaving member last": a follower that is being removed gets an entry only after a majority of the remaining members
+     * has synced it. Ratis does not let it become a candidate. With the longest log, it would also refuse its vote to all others.
+     */
+    private boolean holdsBack(RaftConfiguration members, long index) {
+        if (!isLeaving(members)) {
+            return false;
+        }
+        int copies = getRaftLog().getFlushIndex() >= index ? 1 : 0;
+        for (FollowerAppender other : awaitedCommits.appenders) {
+            copies += !other.isLeaving(members) && other.getFollower().getMatchIndex() >= index ? 1 : 0;
+        }
+        return 2 * copies <= members.getCurrentPeers().size();
+    }
+
+    /** The first of some entries, up to one that is held back. Ratis appends a list of members a moment before it uses it. */
+    private List<LogEntryProto> sendable(List<LogEntryProto> entries) {
+        RaftConfiguration members = getServer().getRaftConf();
+        for (int i = 0; i < entries.size(); i++) {
+            LogEntryProto entry = entries.get(i);
+            if (holdsBack(members, entry.getIndex())
+                    || (entry.hasConfigurationEntry() && entry.getIndex() > members.getLogEntryIndex())) {
+                return entries.subList(0, i);
+            }
+        }
+        return entries;
+    }
+
     /** Sends what is due through the direct appender, if that is free. */
     private void useDirectAppender() {
         boolean entries = super.hasAppendEntries() && !isSpare();
@@ -130,7 +166,9 @@ final class FollowerAppender extends GrpcLogAppender {
 
     @Override
     public boolean hasAppendEntries() {
-        return super.hasAppendEntries() && !directAppender.isActive();
+        return super.hasAppendEntries()
+                && !directAppender.isActive()
+                && !holdsBack(getServer().getRaftConf(), getFollower().getNextIndex());
     }
 
     /**
@@ -189,9 +227,9 @@ final class FollowerAppender extends GrpcLogAppender {
         }
     }
 
-    /** Whether something becomes due soon: entries that the direct appender holds back, or the announcement of a commit. */
+    /** Whether something becomes due soon: entries that are held back, or the announcement of a commit. */
     private boolean isBehind() {
-        long next = directAppender.isActive()
+        long next = directAppender.isActive() || isLeaving(getServer().getRaftConf())
                 ? getRaftLog().getNextIndex()
                 : getFollower().getNextIndex();
         return announced.get() < next - 1;
@@ -290,6 +328,12 @@ final class FollowerAppender extends GrpcLogAppender {
             return null;
         }
         AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, empty);
+        if (request != null && request.getEntriesCount() > 0) {
+            List<LogEntryProto> entries = sendable(request.getEntriesList());
+            request = entries.isEmpty()
+                    ? null
+                    : request.toBuilder().clearEntries().addAllEntries(entries).build();
+        }
         if (request != null && (request.getEntriesCount() > 0 || request.hasPreviousLog())) {
             announced.accumulateAndGet(request.getLeaderCommit(), Math::max);
         }

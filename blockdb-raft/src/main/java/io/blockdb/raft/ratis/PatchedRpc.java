@@ -93,7 +93,9 @@ public final class PatchedRpc implements RpcType {
                 RaftServer.Division division = division(server, append.getServerRequest());
                 return DurableStateMachine.of(division).appends.add(division, append, workers);
             }
-            Object answer = call(server, method, arguments);
+            Object answer = message instanceof RequestVoteRequestProto vote
+                    ? VoteHandler.answer(division(server, vote.getServerRequest()), vote)
+                    : call(server, method, arguments);
             syncVote(server, message);
             return answer;
         }

@@ -3,7 +3,6 @@ package io.blockdb.raft.ratis;
 import io.blockdb.raft.log.DurableFile;
 import io.blockdb.raft.log.LogFiles;
 import java.io.IOException;
-import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -27,9 +26,10 @@ public final class VoteFile {
         Path log = division.getRaftStorage().getStorageDir().getRoot().toPath();
         synchronized (division) { // Ratis writes the file under this lock.
             try {
-                call(call(division, "getState"), "persistMetadata"); // Writes only what is not stored yet.
-            } catch (ReflectiveOperationException e) {
-                throw new IOException("term and vote cannot be stored in " + log + ": " + e.getCause(), e);
+                // Writes only what is not stored yet.
+                Reflection.call(Reflection.call(division, "getState"), "persistMetadata");
+            } catch (IOException e) {
+                throw new IOException("term and vote cannot be stored in " + log + ": " + e.getMessage(), e);
             }
             if (!DurableStateMachine.of(division).vote.updateCopy(log)) {
                 LogSegments.syncNames(log);
@@ -46,12 +46,6 @@ public final class VoteFile {
         }
         DurableFile.replace(copy, stored);
         return true;
-    }
-
-    private static Object call(Object target, String name) throws ReflectiveOperationException {
-        Method method = target.getClass().getDeclaredMethod(name);
-        method.setAccessible(true);
-        return method.invoke(target);
     }
 
     /** Replaces each empty file by its copy, before Ratis reads it. The member has promised nothing that the copy lacks. */

@@ -44,6 +44,9 @@ final class FollowerAppender extends GrpcLogAppender {
     /** When no answer was last found missing. Only the sending thread uses it. */
     private long answeredAt = System.nanoTime();
 
+    /** Whether all entries of this round's request were held back. Only the sending thread uses it. */
+    private boolean heldBack;
+
     private final long heartbeatMillis;
 
     /** The newest commit that was announced to the follower. */
@@ -166,9 +169,7 @@ final class FollowerAppender extends GrpcLogAppender {
 
     @Override
     public boolean hasAppendEntries() {
-        return super.hasAppendEntries()
-                && !directAppender.isActive()
-                && !holdsBack(getServer().getRaftConf(), getFollower().getNextIndex());
+        return super.hasAppendEntries() && !directAppender.isActive();
     }
 
     /**
@@ -227,9 +228,9 @@ final class FollowerAppender extends GrpcLogAppender {
         }
     }
 
-    /** Whether something becomes due soon: entries that are held back, or the announcement of a commit. */
+    /** Whether something becomes due soon: entries that the direct appender holds back, or the announcement of a commit. */
     private boolean isBehind() {
-        long next = directAppender.isActive() || isLeaving(getServer().getRaftConf())
+        long next = directAppender.isActive()
                 ? getRaftLog().getNextIndex()
                 : getFollower().getNextIndex();
         return announced.get() < next - 1;
@@ -260,7 +261,8 @@ final class FollowerAppender extends GrpcLogAppender {
         repeatUnanswered();
         directAppender.tick();
         useDirectAppender();
-        long wait = super.getWaitTimeMs();
+        long wait = heldBack ? SPARE_MILLIS : super.getWaitTimeMs();
+        heldBack = false;
         resting = true;
         if (!isBehind()) {
             return wait;
@@ -330,7 +332,8 @@ final class FollowerAppender extends GrpcLogAppender {
         AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, empty);
         if (request != null && request.getEntriesCount() > 0) {
             List<LogEntryProto> entries = sendable(request.getEntriesList());
-            request = entries.isEmpty()
+            heldBack = entries.isEmpty();
+            request = heldBack
                     ? null
                     : request.toBuilder().clearEntries().addAllEntries(entries).build();
         }

@@ -46,8 +46,9 @@ public final class Calls {
     /** The heap that a member needs for each {@link LargeAnswer} that it makes at the same time. */
     private static final long HEAP_OF_A_TURN = 128 << 20;
 
-    private final Semaphore turns =
-            new Semaphore((int) Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_OF_A_TURN), true);
+    static final int TURNS = (int) Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_OF_A_TURN);
+
+    private final Semaphore turns = new Semaphore(TURNS, true);
     private final MemberChannels channels;
     private final Executor workers;
     private final Map<String, Endpoint> served = new ConcurrentHashMap<>();

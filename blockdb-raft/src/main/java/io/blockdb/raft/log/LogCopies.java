@@ -1,5 +1,6 @@
 package io.blockdb.raft.log;
 
+import io.blockdb.io.DiskFileSystem;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -13,7 +14,7 @@ import org.apache.ratis.util.FileUtils;
  * names them, and an erasure deletes them all.
  *
  * <pre>
- *   raft/moved-…/groups/ID     the logs of a member that has got a new id
+ *   raft/moved-…/groups/ID     the logs of a member that has got a new id, or one that is being deleted
  *   raft/former/groups/ID      the logs from before a recovery
  *   torn-…                     a file as it was before its torn end was cut off
  *   log-behind-ledger-…        made by older releases
@@ -44,6 +45,16 @@ public final class LogCopies {
     /** Moves the logs of all shards out of the way of Ratis. */
     public static void setAside(Path raft, Path groups) throws IOException {
         Files.move(groups, Files.createTempDirectory(raft, MOVED).resolve(GROUPS));
+    }
+
+    /** Deletes a log. It is set aside first, because Ratis would not start with the half that a crash leaves. */
+    public static void delete(Path raft, Path log) throws IOException {
+        synchronized (LogCopies.class) {
+            Path folder = Files.createTempDirectory(raft, MOVED);
+            Files.move(log, Files.createDirectory(folder.resolve(GROUPS)).resolve(log.getFileName()));
+            new DiskFileSystem().syncDirectory(raft.resolve(GROUPS));
+            FileUtils.deleteFully(folder);
+        }
     }
 
     /** As {@link #setAside}, to where {@link #former} finds them. */

@@ -8,7 +8,6 @@ import io.blockdb.raft.recovery.ForkRecords;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 
 /** The directory {@code raft/} of a server: its id in Raft, and the logs of its replicas. */
@@ -63,7 +62,7 @@ public final class RaftDirectory {
     /** Deletes the log of a group to which this server does not belong. */
     public void deleteLog(int shard) throws IOException {
         for (Path log : LogFiles.ofShard(groups, shard)) {
-            FileUtils.deleteFully(log);
+            LogCopies.delete(directory, log);
         }
     }
 }

@@ -45,6 +45,8 @@ final class RaftRulesTest {
             "election+break:append-answer@f2#1",
             // A new member does not vote before it hears that it was added.
             "add-one-down+restart:log-sync@leader#1",
+            // A removed member does not start with half of its log.
+            "remove+restart:log-delete@new#1",
             // A leader takes no writes after a handover that has failed at once.
             "handover+break:nominate@f1#1");
 

@@ -232,7 +232,7 @@ final class Rules {
     synchronized void committed(Node member, String name, Entry last, boolean leads) {
         trace.add(member + " commits " + last + " in " + name);
         Group group = group(name);
-        boolean isNew = group.committed.isEmpty() || last.index() > group.committed.lastKey();
+        long before = group.committed.isEmpty() ? -1 : group.committed.lastKey();
         for (Entry entry = last; entry != null; entry = group.previous.get(entry)) {
             Entry own = entry;
             Entry known = group.committed.putIfAbsent(own.index(), own);
@@ -241,8 +241,8 @@ final class Rules {
                 break;
             }
         }
-        if (isNew) {
-            checkMajority(member, name, last);
+        if (last.index() > before) {
+            checkMajority(member, name, last, before);
         }
         if (leads) {
             group.committedInTerm.put(last.term(), last);
@@ -251,7 +251,7 @@ final class Rules {
     }
 
     /** A leader counts by the newest list of the members in its log, which may come after the entry. */
-    private void checkMajority(Node member, String name, Entry entry) {
+    private void checkMajority(Node member, String name, Entry entry, long committedBefore) {
         Group group = group(name);
         List<RaftConfigurationProto> possible = new ArrayList<>();
         for (var known : group.configurations.descendingMap().entrySet()) {
@@ -260,6 +260,10 @@ final class Rules {
                 possible.add(known.getValue());
             } else if (at.index() <= entry.index() && at.equals(group.committed.get(at.index()))) {
                 possible.add(known.getValue());
+                if (at.index() <= committedBefore) {
+                    // Once both lists have committed a change, the leader uses the new one, even before it sends it.
+                    possible.add(known.getValue().toBuilder().clearOldPeers().build());
+                }
                 List<String> holders = member.cluster.nodes().stream()
                         .filter(node -> group.lacking(node.disk().stateOf(name), entry) == null)
                         .map(node -> node.name)

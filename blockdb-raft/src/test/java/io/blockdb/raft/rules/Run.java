@@ -46,6 +46,9 @@ final class Run {
 
     private final List<CompletableFuture<?>> requests = new ArrayList<>();
 
+    /** The member that the scenario removes, or null. */
+    private Node leaving;
+
     /** Ends a run in which a rule was violated. */
     private static final class Violated extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -69,6 +72,9 @@ final class Run {
             require("the holds and restarts end", faults::isQuiet);
             writeWithMinorityDown();
             require("each request is answered", () -> requests.stream().allMatch(CompletableFuture::isDone));
+            if (leaving != null) {
+                removeAdded();
+            }
             readEverywhere();
             removeAdded();
         } catch (Violated e) {
@@ -219,6 +225,17 @@ final class Run {
     /** @param number from 1 */
     Node follower(int number) {
         return roles.get(number);
+    }
+
+    /** Adds a member for the scenario to remove. */
+    void addLeaving() throws IOException {
+        leaving = cluster.addNode();
+        readEverywhere();
+        awaitNoCommit(UPKEEP_NAPS);
+    }
+
+    Node leaving() {
+        return leaving;
     }
 
     static boolean serves(Node node, int shard) {

@@ -20,6 +20,8 @@ enum Scenario {
     TRANSFER(3, 1, 0, Scenario::transfer),
     ADD(3, 1, 0, Scenario::add),
     ADD_ONE_DOWN(3, 1, 1, Scenario::add),
+    ADD_ELECTION(3, 1, 0, Scenario::electAdded),
+    REMOVE(3, 1, 0, Scenario::remove),
     FIVE_WRITE_TWO_DOWN(5, 1, 2, Scenario::write),
     FIVE_ELECTION(5, 1, 0, Scenario::election),
     FIVE_ELECTION_ONE_DOWN(5, 1, 1, Scenario::election),
@@ -52,7 +54,10 @@ enum Scenario {
     }
 
     /** What happens before the events count. */
-    void prepare(Run run) {
+    void prepare(Run run) throws IOException {
+        if (this == REMOVE) {
+            run.addLeaving();
+        }
         for (int i = 1; i <= down; i++) {
             run.follower(shape.members() - i).crash(false);
         }
@@ -156,11 +161,32 @@ enum Scenario {
     }
 
     private static void add(Run run) throws IOException {
+        run.step(run.write(join(run)));
+    }
+
+    private static Node join(Run run) throws IOException {
         Node added = run.cluster.addNode();
         added.start();
         run.step(added.work());
         run.step(() -> Run.serves(added, 0));
+        return added;
+    }
+
+    /** The new member has the longest log, and needs the vote of a follower that has not heard of it. */
+    private static void electAdded(Run run) throws IOException {
+        run.faults.cut(run.leader(), run.follower(2), "append");
+        Node added = join(run);
+        run.faults.cut(run.leader(), run.follower(1), "append");
+        int answers = run.faults.count("append-answer", added);
+        CompletableFuture<?> unused = run.write(run.leader());
+        run.step(() -> run.faults.count("append-answer", added) > answers);
+        run.leader().crash(false);
         run.step(run.write(added));
+    }
+
+    private static void remove(Run run) {
+        run.step(run.send("a removal", run.leader(), member -> member.remove(run.leaving().name)));
+        run.step(run.write(run.follower(1)));
     }
 
     private static void shards(Run run) {

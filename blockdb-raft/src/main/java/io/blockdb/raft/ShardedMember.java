@@ -273,7 +273,8 @@ public final class ShardedMember implements AutoCloseable {
             if (System.nanoTime() - begin > REMOVE_NANOS) {
                 throw new NotServedException(
                         "'" + nodeId + "' was removed, but " + left + " of its shards have not moved yet."
-                                + " Keep its server running, and repeat the request until it succeeds");
+                                + " Keep its server running, and repeat the request until it succeeds."
+                                + " 'cluster balance --plan' shows what the moves wait for, such as a member that is down");
             }
             LockSupport.parkNanos(BUSY.toNanos());
         }

@@ -79,6 +79,7 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
 
     RaftHost(MemberConfig config, ShardSettings settings) throws IOException {
         RaftPort.check(config.host(), config.raftPort(), config.credentials() != null || config.open());
+        RaftSettings.requireUsablePath(config.directory());
         RatisVersion.require(RaftServer.class.getClassLoader());
         ExitUtils.disableSystemExit();
         this.config = config;

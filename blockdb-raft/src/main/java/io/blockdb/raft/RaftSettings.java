@@ -91,4 +91,16 @@ final class RaftSettings {
     private static void set(RaftProperties properties, String key, String value) {
         properties.set("raft.server." + key, value);
     }
+
+    /** Ratis reads its directory as a list with commas, and would keep the logs somewhere else. */
+    static void requireUsablePath(Path directory) throws IOException {
+        RaftProperties properties = new RaftProperties();
+        RaftServerConfigKeys.setStorageDir(
+                properties, List.of(directory.resolve("raft").toFile()));
+        if (RaftServerConfigKeys.storageDir(properties).size() > 1) {
+            throw new IOException(
+                    "the path " + directory.toAbsolutePath() + " has a comma, and Raft cannot keep its log there."
+                            + " Move the data directory to a path without one");
+        }
+    }
 }

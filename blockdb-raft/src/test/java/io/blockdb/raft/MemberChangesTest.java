@@ -9,8 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.db.BlockDb;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.group.MemberStatus;
+import io.blockdb.raft.group.MemberTimeouts;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -63,6 +65,38 @@ class MemberChangesTest {
             for (String name : members.running.keySet()) {
                 writers.assertKept(members.database(name));
             }
+        }
+    }
+
+    @Test
+    void aPathWithACommaIsRefusedBeforeAnythingIsWritten() throws IOException {
+        try (Members members = new Members(root.resolve("one,two"), "a")) {
+            IOException refusal = assertThrows(IOException.class, () -> members.start("a"));
+            assertTrue(refusal.getMessage().contains("has a comma"), refusal::getMessage);
+            assertArrayEquals(new String[0], root.toFile().list());
+        }
+    }
+
+    /** Nobody tells b of its removal, and its election timer does not end. */
+    @Test
+    @Tag("full")
+    void aRemovedMemberThatNeverMissesTheLeaderFindsOut() throws IOException {
+        try (Members members = new Members(root, "a", "b")) {
+            RaftMember a = members.start(members.config("a", List.of(), false));
+            members.database("a");
+            RaftMember b = members.start(
+                    members.config("b", members.peersOf("b"), true).withTimes(MemberTimeouts.of(Duration.ofHours(1))));
+            members.awaitSettled();
+            members.makeLeader("a");
+
+            a.group()
+                    .setPeers(
+                            List.copyOf(a.group().peers()),
+                            List.of(members.division("a").getPeer()));
+
+            Members.await("b knows", () -> b.waitingFor().contains("was removed"));
+            a.add("b", members.address("b"));
+            members.database("b").put(Members.bytes("k"), Members.bytes("v"));
         }
     }
 

@@ -171,6 +171,11 @@ public final class ReplicationGroup {
         return List.copyOf(division == null ? peers() : division.getRaftConf().getAllPeers());
     }
 
+    /** Whether {@link #peers} has this process. */
+    public boolean listsSelf() {
+        return peers().stream().anyMatch(this::isSelf);
+    }
+
     /** All members but this process. */
     public List<RaftPeer> others() {
         return peers().stream().filter(peer -> !isSelf(peer)).toList();

@@ -187,18 +187,14 @@ public final class FaultMonitor {
             return;
         }
         if (!group.hasStopped()) {
-            watchdog.check(isListed() ? progress.stalledMillis() : 0);
-        } else if (entered && isListed()) {
+            watchdog.check(group.listsSelf() ? progress.stalledMillis() : 0);
+        } else if (entered && group.listsSelf()) {
             Throwable cause = new IOException("Raft has stopped on this member; the messages before this one say why");
             LOG.error("{} has left its group: {}", nodeId, cause.getMessage());
             fail(cause);
         } else if (!host.isClosing()) {
             reopen();
         }
-    }
-
-    private boolean isListed() {
-        return group.peers().stream().anyMatch(group::isSelf);
     }
 
     /**

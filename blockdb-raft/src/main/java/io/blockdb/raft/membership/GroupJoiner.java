@@ -501,9 +501,12 @@ public final class GroupJoiner {
 
     // ---- Out
 
-    /** Called now and then: a member that was cut off when it was removed finds out. */
+    /**
+     * Called now and then: a member that was cut off when it was removed finds out. One that has started during its removal has
+     * no election timer, so it never misses the leader.
+     */
     public void tick() {
-        if (!ready || group.leader() != null) {
+        if (!ready || (group.leader() != null && group.listsSelf())) {
             leaderSeen = System.nanoTime();
         } else if (System.nanoTime() - leaderSeen > TimeUnit.MILLISECONDS.toNanos(LEADERLESS_MILLIS)) {
             leaderSeen = System.nanoTime();

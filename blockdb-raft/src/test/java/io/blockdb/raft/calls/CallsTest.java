@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ final class CallsTest {
         try (MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
             Calls calls = new Calls(channels, this::work);
             calls.serve(Service.class, 0, this::waitAndFail);
-            Server server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+            Server server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                     .addService(calls.service())
                     .build()
                     .start();

@@ -154,6 +154,17 @@ final class InterruptedChangeTest {
         Members.await("Ratis has closed the part of d", () -> !leaving.getInfo().isAlive());
 
         assertAnotherLeads();
+
+        RaftMember leader = members.member(members.leader());
+        Members.await(
+                "d knows that it has left",
+                () -> members.member("d").waitingFor().contains("was removed"));
+        Members.await(
+                "the leader sends nothing to d",
+                () -> leader.host().awaitedCommits(0).followers().stream()
+                        .noneMatch(follower -> name(follower.peer().getId()).equals("d")));
+        leader.add("d", members.address("d"));
+        members.database("d").put(bytes("back"), bytes("v"));
     }
 
     private static boolean beginsChange(LogEntryProto entry) {

@@ -198,8 +198,21 @@ final class FollowerAppender extends GrpcLogAppender {
         }
     }
 
+    /**
+     * Change "no appender for a removed member": a leader that is elected during a removal ends it with its first entry, but keeps
+     * this appender. It would go on sending entries to the removed server, and could add no member.
+     */
+    private boolean isRemoved() {
+        return !getLeaderState().isFollowerBootstrapping(getFollower())
+                && getServer().getRaftConf().getPeer(getFollowerId()) == null;
+    }
+
     @Override
     public void run() throws IOException {
+        if (isRemoved()) {
+            getLeaderState().restart(this); // Starts a new appender only for a member.
+            return;
+        }
         awaitOwnLog();
         awaitedCommits.appenders.add(this);
         try {

@@ -3,6 +3,7 @@ package io.blockdb.raft.log;
 import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.DiskFileSystem;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 
@@ -16,5 +17,13 @@ public final class DurableFile {
         String name = String.valueOf(file.getFileName());
         Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
         AtomicFileWriter.write(new DiskFileSystem(), directory, name, name + ".tmp", content, content.length);
+    }
+
+    /** Deletes a file if it exists. No power failure brings it back when this returns. */
+    public static void delete(Path file) throws IOException {
+        if (Files.deleteIfExists(file)) {
+            new DiskFileSystem()
+                    .syncDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+        }
     }
 }

@@ -254,7 +254,7 @@ public final class GroupJoiner {
                     "waiting until a majority has joined the cluster: " + members + " of " + servers + " servers have";
             return false;
         }
-        Files.deleteIfExists(forming);
+        DurableFile.delete(forming);
         return true;
     }
 
@@ -267,7 +267,7 @@ public final class GroupJoiner {
         replica.catchUp();
         host.requireNotReplaced();
         host.files().forks.clear(shard);
-        Files.deleteIfExists(removed);
+        DurableFile.delete(removed);
         formerLog = null;
         host.files().copiesOf(shard).deleteLogs();
         if (shard == 0) {
@@ -439,8 +439,8 @@ public final class GroupJoiner {
         }
         point.write(directory, id);
         host.files().deleteLog(shard);
-        Files.deleteIfExists(forming);
-        Files.deleteIfExists(directory.resolve(SnapshotInstaller.MARK));
+        DurableFile.delete(forming);
+        DurableFile.delete(directory.resolve(SnapshotInstaller.MARK));
         DurableFile.replace(entering, new byte[0]);
         group.enter(RaftGroup.valueOf(id));
     }
@@ -460,7 +460,7 @@ public final class GroupJoiner {
                     throw new IOException("no member knows a leader that could add this server");
                 }
                 MemberService.change(channels.to(leader), change, JOIN_MILLIS);
-                Files.deleteIfExists(entering);
+                DurableFile.delete(entering);
                 return;
             } catch (IOException e) {
                 if (stopped || group.id() == null || i >= REQUESTS_MAX) {

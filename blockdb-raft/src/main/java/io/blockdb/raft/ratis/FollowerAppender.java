@@ -200,7 +200,8 @@ final class FollowerAppender extends GrpcLogAppender {
 
     /**
      * Change "no appender for a removed member": a leader that is elected during a removal ends it with its first entry, but keeps
-     * this appender. It would go on sending entries to the removed server, and could add no member.
+     * this appender. It would go on sending entries to the removed server, and an attempt to add that server again
+     * would block all further changes.
      */
     private boolean isRemoved() {
         return !getLeaderState().isFollowerBootstrapping(getFollower())

@@ -20,6 +20,7 @@ import io.blockdb.manifest.Manifest;
 import io.blockdb.sstable.SstableFormat;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
@@ -200,6 +201,14 @@ class FailureOutsideLedgerTest {
         }
     }
 
+    private void deleteUnlessInUse(Path file) throws IOException {
+        try {
+            files.delete(file);
+        } catch (AccessDeniedException expected) {
+            // Windows keeps a file that the cache has open. On other systems it stays readable too.
+        }
+    }
+
     @Test
     void aFileOfTheIndexThatIsMissingIsDamageAndTheNextOpenBuildsItAgain() throws IOException {
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
@@ -207,7 +216,7 @@ class FailureOutsideLedgerTest {
             new Quiet(db).await();
             for (String name : files.list(INDEX)) {
                 if (name.endsWith(".sst")) {
-                    files.delete(INDEX.resolve(name));
+                    deleteUnlessInUse(INDEX.resolve(name));
                 }
             }
             CorruptionException missing = assertThrows(CorruptionException.class, () -> check(db));

@@ -347,9 +347,15 @@ final class FollowerAppender extends GrpcLogAppender {
         if (request != null && request.getEntriesCount() > 0) {
             List<LogEntryProto> entries = sendable(request.getEntriesList());
             heldBack = entries.isEmpty();
-            request = heldBack
-                    ? null
-                    : request.toBuilder().clearEntries().addAllEntries(entries).build();
+            if (heldBack) {
+                return null;
+            }
+            if (entries.size() < request.getEntriesCount()) {
+                request = request.toBuilder()
+                        .clearEntries()
+                        .addAllEntries(entries)
+                        .build();
+            }
         }
         if (request != null && (request.getEntriesCount() > 0 || request.hasPreviousLog())) {
             announced.accumulateAndGet(request.getLeaderCommit(), Math::max);

@@ -145,12 +145,19 @@ final class SegmentPool implements AutoCloseable {
     }
 
     /** Keeps the last segment open for the next {@link #openUncached}, which saves a read from the disk. Closes any other. */
-    synchronized void keepUncached(Segment segment) throws IOException {
-        closeUncached();
-        uncached = segment;
-        segment.file().dropWindow();
-        if (closed || segment.number() != last || !segment.isDirect()) {
+    void keepUncached(Segment segment) throws IOException {
+        // A sealed segment is closed without the lock, because install may hold it and wait for this file.
+        if (segment.number() != last || !segment.isDirect()) {
+            segment.close();
+            return;
+        }
+        synchronized (this) {
             closeUncached();
+            uncached = segment;
+            segment.file().dropWindow();
+            if (closed || segment.number() != last) {
+                closeUncached();
+            }
         }
     }
 

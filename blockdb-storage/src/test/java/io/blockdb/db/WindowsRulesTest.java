@@ -3,6 +3,7 @@ package io.blockdb.db;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -150,6 +151,37 @@ class WindowsRulesTest {
             assertArrayEquals(kept, db.get(KEY));
             assertWhole(db);
         }
+    }
+
+    @Test
+    void aShortReadMakesTheFreeingOfSpaceRetryAndNotPause() throws Exception {
+        byte[] large = new byte[200_000];
+        random.nextBytes(large);
+        try (BlockDb db = BlockDb.open(ROOT, options)) {
+            db.createTable(PEOPLE, TablePolicy.VERSIONED, true);
+            Commit put = db.put(PEOPLE, KEY, large);
+            try (ReadableFile reader = files.openForReading(SEGMENT)) {
+                db.awaitErased(db.erase(PEOPLE, KEY, put.sequence(), "asked", ""));
+                while (thinning(db).error() == null) {
+                    Thread.sleep(10);
+                }
+                DutyStatus refused = thinning(db);
+                assertTrue(String.valueOf(refused.error()).startsWith("Windows refuses to replace " + SEGMENT));
+                assertNotEquals(DutyStatus.State.PAUSED, refused.state());
+                assertTrue(reader.size() > large.length);
+            }
+            while (files.size(SEGMENT) > large.length) {
+                Thread.sleep(10);
+            }
+            assertWhole(db);
+        }
+    }
+
+    private static DutyStatus thinning(BlockDb db) {
+        return db.duties().stream()
+                .filter(duty -> duty.name().equals("thinning"))
+                .findAny()
+                .orElseThrow();
     }
 
     private static void assertWhole(BlockDb db) throws IOException {

@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class SegmentPoolTest {
@@ -74,6 +76,22 @@ class SegmentPoolTest {
             assertThrows(IOException.class, () -> pool.acquire(1));
         }
         fileSystem.assertNoOpenFiles();
+    }
+
+    @Test
+    void aReaderClosesASealedSegmentWhileItsReplacementHoldsThePool() throws Exception {
+        MemoryFileSystem fileSystem = segments(2);
+        try (SegmentPool pool = new SegmentPool(fileSystem, LedgerFixture.LEDGER, 2, 2)) {
+            Segment sealed = pool.openUncached(1);
+            FutureTask<Integer> openAfterwards = new FutureTask<>(() -> {
+                pool.keepUncached(sealed);
+                return fileSystem.openFiles();
+            });
+            synchronized (pool) { // As install does on Windows, while the rename waits for the readers.
+                new Thread(openAfterwards).start();
+                assertEquals(0, openAfterwards.get(1, TimeUnit.MINUTES));
+            }
+        }
     }
 
     @Test

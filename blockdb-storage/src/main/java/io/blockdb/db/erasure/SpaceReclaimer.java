@@ -101,12 +101,14 @@ public final class SpaceReclaimer {
                             .nextIn(Duration.ofSeconds(30));
                 }
             } catch (IOException e) {
-                if (e instanceof AccessDeniedException && fileSystem.protectsOpenFiles()) {
-                    result = StepResult.paused("Windows refuses to replace " + segments.path(each.getKey())
-                                    + ". Close the programs that read it")
-                            .nextIn(Duration.ofMinutes(5));
-                } else {
+                if (!(e instanceof AccessDeniedException && fileSystem.protectsOpenFiles())) {
                     failure = e;
+                } else if (!atOnce && failure == null) {
+                    // Most readers end soon, and the duty's retries begin with short pauses.
+                    failure = new IOException(
+                            "Windows refuses to replace " + segments.path(each.getKey())
+                                    + ". Close the programs that read it",
+                            e);
                 }
             }
         }

@@ -95,6 +95,8 @@ final class RecordedRatis implements AutoCloseable {
         RaftConfigKeys.Rpc.setType(properties, new RecordingRpc());
         properties.set("raft.server.log.appender.buffer.byte-limit", "2MB");
         properties.set("raft.server.log.write.buffer.size", "3MB");
+        // The first vote must arrive on a slow machine too, because the next election comes only after an hour.
+        properties.set("raft.server.rpc.request.timeout", "60s");
         Parameters parameters = new Parameters();
         parameters.put(KEY, this, RecordedRatis.class);
         RaftServer server = RaftServer.newBuilder()

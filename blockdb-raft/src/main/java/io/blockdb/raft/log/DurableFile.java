@@ -2,6 +2,7 @@ package io.blockdb.raft.log;
 
 import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.DiskFileSystem;
+import io.blockdb.io.FileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,9 +22,12 @@ public final class DurableFile {
 
     /** Deletes a file if it exists. No power failure brings it back when this returns. */
     public static void delete(Path file) throws IOException {
+        delete(new DiskFileSystem(), file);
+    }
+
+    static void delete(FileSystem disk, Path file) throws IOException {
         if (Files.deleteIfExists(file)) {
-            new DiskFileSystem()
-                    .syncDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+            disk.syncDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
         }
     }
 }

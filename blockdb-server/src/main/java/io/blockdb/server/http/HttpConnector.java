@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
@@ -36,6 +38,25 @@ final class HttpConnector extends ServerConnector {
         Socket socket = (Socket) connection;
         socket.inSelector = true;
         return task -> socket.selector.submit(selected -> task.run());
+    }
+
+    /**
+     * Jetty shortens the idle timeout of all connections only once. One that is accepted at that moment would delay
+     * the stop. So this repeats it until all are closed.
+     */
+    @Override
+    public CompletableFuture<Void> shutdown() {
+        CompletableFuture<Void> closed = super.shutdown();
+        if (!closed.isDone()) {
+            getScheduler()
+                    .schedule(
+                            () -> {
+                                CompletableFuture<Void> unused = shutdown();
+                            },
+                            getShutdownIdleTimeout(),
+                            TimeUnit.MILLISECONDS);
+        }
+        return closed;
     }
 
     @Override

@@ -15,10 +15,12 @@ import io.blockdb.service.MemoryBudget;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
+import io.javalin.util.JavalinException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -27,6 +29,8 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The HTTP interface of a node, built on Javalin and Jetty.
@@ -34,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class HttpServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
+
     /**
      * Connections that may wait to be accepted. Java's default of 50 is too low when thousands of watchers reconnect at
      * once.
@@ -213,9 +219,17 @@ public final class HttpServer implements AutoCloseable {
         return javalin.port();
     }
 
-    /** Stops accepting requests, finishes those in progress, and closes. */
+    /** Stops accepting requests, gives those in progress the shutdown timeout to finish, and closes. */
     @Override
     public void close() {
-        javalin.stop();
+        try {
+            javalin.stop();
+        } catch (JavalinException e) {
+            if (!(e.getCause() instanceof TimeoutException timeout) || timeout.getSuppressed().length > 0) {
+                throw e;
+            }
+            LOG.warn(
+                    "server.shutdown_timeout has passed, so the remaining connections were closed. Their requests got no answer");
+        }
     }
 }

@@ -59,6 +59,8 @@
     <blockdb.groups>full</blockdb.groups>
     <blockdb.full>false</blockdb.full>
     <blockdb.soak>false</blockdb.soak>
+    <!-- How long a test waits for a condition. -->
+    <blockdb.await.seconds>180</blockdb.await.seconds>
     <!-- The tests of all modules note here which of them were skipped, and why. -->
     <blockdb.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</blockdb.skipped>
 
@@ -509,6 +511,7 @@
             <systemPropertyVariables>
               <blockdb.full>${blockdb.full}</blockdb.full>
               <blockdb.soak>${blockdb.soak}</blockdb.soak>
+              <blockdb.await.seconds>${blockdb.await.seconds}</blockdb.await.seconds>
               <blockdb.skipped>${blockdb.skipped}</blockdb.skipped>
             </systemPropertyVariables>
           </configuration>
@@ -526,6 +529,7 @@
             <systemPropertyVariables>
               <blockdb.full>${blockdb.full}</blockdb.full>
               <blockdb.soak>${blockdb.soak}</blockdb.soak>
+              <blockdb.await.seconds>${blockdb.await.seconds}</blockdb.await.seconds>
               <blockdb.skipped>${blockdb.skipped}</blockdb.skipped>
             </systemPropertyVariables>
           </configuration>

@@ -13,6 +13,7 @@
   <description>Replication of the ledger by Apache Ratis.</description>
 
   <properties>
+    <blockdb.await.seconds>60</blockdb.await.seconds>
     <!-- These tests often wait for servers, so a third JVM fills the two cores. -->
     <forkCount>3</forkCount>
   </properties>

@@ -13,6 +13,7 @@
   <description>The embeddable engine, and the service over it.</description>
 
   <properties>
+    <blockdb.await.seconds>60</blockdb.await.seconds>
     <blockdb.jvm.compiler>${blockdb.jvm.cryptography}</blockdb.jvm.compiler>
     <blockdb.groups/>
   </properties>

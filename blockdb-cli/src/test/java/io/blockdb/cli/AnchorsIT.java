@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,10 +21,10 @@ import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -138,16 +139,12 @@ final class AnchorsIT {
         assertLinesMatch(ShellExamplesIT.shown(example), printed.lines().toList(), example.place());
     }
 
-    private static void awaitHealth(LaunchedServer server, String pattern, int times) throws Exception {
-        long begin = System.nanoTime();
-        for (; ; ) {
-            String health = get(server.url() + "/health");
-            if (Pattern.compile(pattern).matcher(health).results().count() == times) {
-                return;
-            }
-            assertTrue(System.nanoTime() - begin < TimeUnit.MINUTES.toNanos(2), health);
-            TimeUnit.MILLISECONDS.sleep(100);
-        }
+    private static void awaitHealth(LaunchedServer server, String pattern, int times) {
+        await(
+                pattern,
+                Duration.ofMinutes(2),
+                () -> get(server.url() + "/health"),
+                health -> Pattern.compile(pattern).matcher(health).results().count() == times);
     }
 
     private static String get(String url) throws IOException {

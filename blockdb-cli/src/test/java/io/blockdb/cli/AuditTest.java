@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -24,9 +25,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,18 +55,6 @@ class AuditTest {
     @AfterEach
     void stop() {
         s3.close();
-    }
-
-    /** Repeats a command until its result is the expected one. */
-    static Result await(Callable<Result> command, Predicate<Result> expected) throws Exception {
-        long begin = System.nanoTime();
-        for (Result result = command.call(); ; result = command.call()) {
-            if (expected.test(result)) {
-                return result;
-            }
-            assertTrue(System.nanoTime() - begin < TimeUnit.MINUTES.toNanos(2), result.out() + result.err());
-            TimeUnit.MILLISECONDS.sleep(200);
-        }
     }
 
     static void assertSays(int exit, String text, Result result) {
@@ -135,7 +121,11 @@ class AuditTest {
 
         cli.run("put", "k", "unanchored").done();
         audit().done();
-        Result late = await(() -> audit("--max-age", "1s"), result -> result.exit() != ExitCode.DONE);
+        Result late = await(
+                "a failed audit",
+                Duration.ofMinutes(2),
+                () -> audit("--max-age", "1s"),
+                result -> result.exit() != ExitCode.DONE);
         assertSays(ExitCode.NO, "Nothing after block 1 is proved by the bucket", late);
 
         String first = key;
@@ -190,8 +180,11 @@ class AuditTest {
                 key = remote.run("key").out();
                 remote.set("HOME", temp.toString());
                 cli.set("HOME", temp.toString());
-                Result result =
-                        await(() -> remote.run("audit", "--key", key, "--stamp-ca", root), each -> each.exit() == 0);
+                Result result = await(
+                        "a passed audit",
+                        Duration.ofMinutes(2),
+                        () -> remote.run("audit", "--key", key, "--stamp-ca", root),
+                        each -> each.exit() == 0);
                 assertEquals(
                         2,
                         result.done()

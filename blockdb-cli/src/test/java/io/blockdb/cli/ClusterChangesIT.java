@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.client.BlockDbClient;
@@ -13,7 +14,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -101,11 +101,9 @@ final class ClusterChangesIT {
     }
 
     /** Waits until more writes were acknowledged, or one failed. */
-    private void awaitWrites() throws InterruptedException {
+    private void awaitWrites() {
         int enoughWrites = acknowledged.size() + WRITES;
-        while (acknowledged.size() < enoughWrites && failures.isEmpty()) {
-            TimeUnit.MILLISECONDS.sleep(10);
-        }
+        await("more writes", () -> acknowledged.size() >= enoughWrites || !failures.isEmpty());
     }
 
     private static Set<String> stored(ClusterMember member) {

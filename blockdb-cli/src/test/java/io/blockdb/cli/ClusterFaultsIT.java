@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -179,7 +180,7 @@ final class ClusterFaultsIT {
     private void interruptJoining(boolean kill) throws Exception {
         ClusterMember member = wipeOne();
         member.start(members);
-        await(
+        awaitUnderLoad(
                 "the first blocks arrive",
                 () -> member.status().get("height") instanceof Number height && height.longValue() > 0);
         if (kill) {
@@ -205,7 +206,7 @@ final class ClusterFaultsIT {
 
     private ClusterMember leaderOf(List<ClusterMember> some) throws Exception {
         List<ClusterMember> leaders = new ArrayList<>();
-        await(
+        awaitUnderLoad(
                 "there is a leader",
                 () -> leaders.addAll(some.stream()
                         .filter(member -> "Leader".equals(member.status().get("state")))
@@ -251,20 +252,19 @@ final class ClusterFaultsIT {
 
     private void awaitWrites() throws Exception {
         long[] before = IntStream.range(0, MEMBERS).mapToLong(known::get).toArray();
-        await("every client writes", () -> IntStream.range(0, MEMBERS).allMatch(i -> known.get(i) >= before[i] + 5));
+        awaitUnderLoad(
+                "every client writes", () -> IntStream.range(0, MEMBERS).allMatch(i -> known.get(i) >= before[i] + 5));
     }
 
-    private void await(String what, BooleanSupplier condition) throws Exception {
-        long begin = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            for (Future<?> client : clients) {
-                if (client.isDone()) {
-                    client.get();
+    private void awaitUnderLoad(String what, BooleanSupplier condition) {
+        await(what, Duration.ofMinutes(2), () -> {
+            for (Future<?> each : clients) {
+                if (each.isDone()) {
+                    each.get();
                 }
             }
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, what);
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
+            return condition.getAsBoolean();
+        });
     }
 
     /** Every member has each number once in both keys, the same last block, and a ledger that verifies. */
@@ -280,7 +280,7 @@ final class ClusterFaultsIT {
                 assertTrue(client.verify(Duration.ofMinutes(2)).valid(), member.id());
             }
         }
-        await(
+        awaitUnderLoad(
                 "all members have the same head",
                 () -> members.stream()
                                 .map(member -> Objects.toString(member.status().get("head_hash"), member.id()))

@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,12 +22,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -98,17 +97,13 @@ class ClusterRecoverTest {
         for (Future<?> start : begin(names)) {
             start.get();
         }
-        await(() -> cli("none")
-                        .unset("BLOCKDB_DATA_DIR")
-                        .run("--url", url(names[0]), "cluster", "health")
-                        .exit()
-                == ExitCode.DONE);
-    }
-
-    private static void await(Callable<Boolean> condition) throws Exception {
-        while (!condition.call()) {
-            TimeUnit.MILLISECONDS.sleep(100);
-        }
+        await(
+                "a healthy cluster",
+                () -> cli("none")
+                                .unset("BLOCKDB_DATA_DIR")
+                                .run("--url", url(names[0]), "cluster", "health")
+                                .exit()
+                        == ExitCode.DONE);
     }
 
     private String url(String name) {
@@ -165,7 +160,10 @@ class ClusterRecoverTest {
 
         // These two are a majority of the former cluster.
         begin("a", "b", "c");
-        await(() -> Files.exists(root.resolve("b/raft/SUPERSEDED")) && Files.exists(root.resolve("c/raft/SUPERSEDED")));
+        await(
+                "the old members are superseded",
+                () -> Files.exists(root.resolve("b/raft/SUPERSEDED"))
+                        && Files.exists(root.resolve("c/raft/SUPERSEDED")));
         assertFalse(running.containsKey("b") || running.containsKey("c"));
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -28,7 +29,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -75,14 +75,6 @@ final class ContinuousBackupIT {
     @AfterEach
     void closeProxy() throws IOException {
         proxy.close();
-    }
-
-    static void await(String what, Callable<Boolean> condition) throws Exception {
-        long begin = System.nanoTime();
-        while (!condition.call()) {
-            assertTrue(System.nanoTime() - begin < TimeUnit.MINUTES.toNanos(3), what);
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
     }
 
     static Map<?, ?> backup(BlockDbClient client) {

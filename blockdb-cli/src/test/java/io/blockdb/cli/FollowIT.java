@@ -1,7 +1,9 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;
@@ -15,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -120,10 +123,12 @@ class FollowIT {
         return (System.nanoTime() - begin) / 1e9;
     }
 
-    private void await(Callable<Boolean> condition) throws Exception {
-        while (!condition.call()) {
-            assertFalse(follower.waitFor(20, TimeUnit.MILLISECONDS), said());
-        }
+    private void awaitWhileFollowing(Callable<Boolean> condition) {
+        await("the progress of the follower", Duration.ofMinutes(30), () -> {
+            boolean met = condition.call();
+            assertTrue(met || follower.isAlive(), said());
+            return met;
+        });
     }
 
     private boolean has(String table, Object key) {
@@ -178,12 +183,12 @@ class FollowIT {
                 INSERT INTO d SELECT generate_series(1, 6); INSERT INTO counter VALUES (1, 0);
                 INSERT INTO many SELECT generate_series(10000, 39999)""");
         follow("-t t -t p -t d -t counter -t many --events outbox");
-        await(() -> has("many", 10_000));
+        awaitWhileFollowing(() -> has("many", 10_000));
         killAndRestart(random.nextInt(3));
         for (int round = 0; round < Integer.getInteger("blockdb.follow.rounds", 3); round++) {
             try (Connection sql = postgres.connect()) {
                 int first = transact(sql, random, false);
-                await(() -> has("outbox", first));
+                awaitWhileFollowing(() -> has("outbox", first));
                 for (int i = 0; i < 40; i++) {
                     transact(sql, random, true);
                 }
@@ -192,7 +197,7 @@ class FollowIT {
         }
         try (Connection sql = postgres.connect()) {
             int first = transact(sql, random, false);
-            await(() -> has("outbox", first)
+            awaitWhileFollowing(() -> has("outbox", first)
                     && !FollowFixture.records(client, "postgres_position")
                             .get("source")
                             .matches(".*\"status\":\"(?!followed).*"));
@@ -229,22 +234,22 @@ class FollowIT {
     void aRunningFollowerRespectsAShutdownAndAnErasureAndASecondOneTakesOver() throws Exception {
         query("CREATE TABLE t (id int PRIMARY KEY, v text)");
         follow("-t t");
-        await(() -> said().contains("up to date"));
+        awaitWhileFollowing(() -> said().contains("up to date"));
         query("CREATE TABLE unfollowed AS SELECT 1");
         postgres.stop();
         postgres.start();
         query("INSERT INTO t VALUES (1, 'secret')");
-        await(() -> has("t", 1));
+        awaitWhileFollowing(() -> has("t", 1));
         Key key = Key.of("public.t", "1");
         client.erase(key, client.get(key).orElseThrow().sequence(), "asked");
         query("UPDATE t SET v = v; INSERT INTO t VALUES (2)");
-        await(() -> has("t", 2));
+        awaitWhileFollowing(() -> has("t", 2));
         assertEquals(List.of("ERASED"), FollowFixture.history(client, "public.t", "1"));
         follow("");
-        await(() -> said().contains("another follower"));
+        awaitWhileFollowing(() -> said().contains("another follower"));
         followers.get(0).destroyForcibly();
         query("INSERT INTO t VALUES (3)");
-        await(() -> has("t", 3));
+        awaitWhileFollowing(() -> has("t", 3));
     }
 
     @Test
@@ -252,12 +257,12 @@ class FollowIT {
     void aRunningFollowerFreesWalAndNoticesChangesOfTheSchema() throws Exception {
         query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)");
         follow("-t t");
-        await(() -> said().contains("up to date"));
+        awaitWhileFollowing(() -> said().contains("up to date"));
         query("CREATE TABLE unfollowed AS SELECT 1");
         postgres.await(
                 "(SELECT restart_lsn >= '" + query("SELECT pg_current_wal_lsn()") + "' FROM pg_replication_slots)");
         query("ALTER TABLE t ADD n int DEFAULT 7");
-        await(() -> said().contains("repaired 1 row"));
+        awaitWhileFollowing(() -> said().contains("repaired 1 row"));
         query("ALTER TABLE t DROP CONSTRAINT t_pkey");
         assertEquals(2, follower.waitFor());
         FollowFixture.has("ADD PRIMARY KEY", said());
@@ -282,12 +287,12 @@ class FollowIT {
                     .build();
             query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (0)");
             follow("-t t");
-            await(() -> has("t", 0));
+            awaitWhileFollowing(() -> has("t", 0));
             query(
                     "DO 'BEGIN FOR i IN 1..500 LOOP UPDATE t SET id = 0 WHERE id = 0; INSERT INTO t VALUES (i); COMMIT; END LOOP; END'");
-            await(() -> has("t", 20));
+            awaitWhileFollowing(() -> has("t", 20));
             leader.kill();
-            await(() -> has("t", 500));
+            awaitWhileFollowing(() -> has("t", 500));
             assertEquals(501, FollowFixture.history(client, "public.t", "0").size());
             finish("--check");
         } finally {
@@ -341,7 +346,7 @@ class FollowIT {
                         "BEGIN;",
                         "BEGIN;\nSELECT pg_logical_emit_message(true, 'blockdb', json_build_object('user', :aid)::text);"));
         follow("");
-        await(() -> said().contains("up to date"));
+        awaitWhileFollowing(() -> said().contains("up to date"));
         double[] millis = new double[201];
         try (Connection sql = postgres.connect()) {
             for (int i = 0; i < millis.length; i++) {

@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -22,7 +23,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
@@ -69,19 +69,19 @@ final class IngestIT {
         Process shipper = ship(program, writer, "first");
         try {
             try (ServerProcess server = ServerProcess.start(temp, options)) {
-                await(shipper, server, reader, 1);
+                awaitEvent(shipper, server, reader, 1);
                 server.kill();
             }
             Files.write(log, events(EVENTS / 2, EVENTS - 1), APPEND);
             try (ServerProcess server = ServerProcess.start(temp, options)) {
-                await(shipper, server, reader, EVENTS - 2);
+                awaitEvent(shipper, server, reader, EVENTS - 2);
                 shipper.destroyForcibly().waitFor();
                 assertEquals(events(0, EVENTS - 1), values("events"));
 
                 // A shipper that has lost its position sends everything again.
                 Files.write(log, events(EVENTS - 1, EVENTS), APPEND);
                 shipper = ship(program, writer, "second");
-                await(shipper, server, reader, EVENTS - 1);
+                awaitEvent(shipper, server, reader, EVENTS - 1);
                 server.stop();
             }
         } finally {
@@ -115,14 +115,16 @@ final class IngestIT {
     }
 
     /** Waits until the server has an event. */
-    private void await(Process shipper, ServerProcess server, String token, int event) throws Exception {
+    private void awaitEvent(Process shipper, ServerProcess server, String token, int event) {
         byte[] get = RawHttp.bytes("GET /api/v1/get/%06d?table=events HTTP/1.0\r\nAuthorization: Bearer %s\r\n\r\n"
                 .formatted(event, token));
-        while (RawHttp.send(server.port(), get).status() != 200) {
-            if (shipper.waitFor(20, TimeUnit.MILLISECONDS)) {
+        await("event " + event, () -> {
+            boolean stored = RawHttp.send(server.port(), get).status() == 200;
+            if (!stored && !shipper.isAlive()) {
                 throw new AssertionError("syslog-ng ended: " + Files.readString(temp.resolve("shipper.err")));
             }
-        }
+            return stored;
+        });
     }
 
     /** Reads beside the server, and checks that each key has one entry. */

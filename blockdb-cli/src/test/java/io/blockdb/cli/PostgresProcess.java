@@ -2,7 +2,9 @@ package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.testing.Await;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Program;
@@ -114,9 +116,10 @@ final class PostgresProcess implements AutoCloseable {
     /** Waits until a condition in SQL holds. */
     void await(String condition) throws Exception {
         try (Connection connection = connect()) {
-            while (query(connection, "SELECT 1 WHERE " + condition).isEmpty()) {
-                assertFalse(process.waitFor(20, TimeUnit.MILLISECONDS), log());
-            }
+            Await.await(condition, () -> {
+                assertTrue(process.isAlive(), log());
+                return !query(connection, "SELECT 1 WHERE " + condition).isEmpty();
+            });
         }
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -420,12 +421,12 @@ final class ServerLauncherIT {
                 .waitFor();
     }
 
-    private static void awaitText(Path file, String text) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (!Files.exists(file) || !Files.readString(file).contains(text)) {
-            assertTrue(System.nanoTime() < deadline, "not in the log: " + text + "\n" + Files.readString(file));
-            Thread.onSpinWait();
-        }
+    private static void awaitText(Path file, String text) {
+        await(
+                text,
+                Duration.ofMinutes(1),
+                () -> Files.exists(file) ? Files.readString(file) : "",
+                log -> log.contains(text));
     }
 
     private static String line(Running server, String beginning) {

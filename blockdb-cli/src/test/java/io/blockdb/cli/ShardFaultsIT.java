@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -129,7 +130,7 @@ final class ShardFaultsIT {
             }
             transfers.awaitCommits(10);
             pauseMillis = 0;
-            await(
+            awaitUnderLoad(
                     "there are enough transactions",
                     () -> batches.size() + transfers.ids().size() >= bundles);
             enough = true;
@@ -223,7 +224,7 @@ final class ShardFaultsIT {
 
     private void awaitNewLeaders(ClusterMember victim) throws Exception {
         ClusterMember other = members.get(members.get(0).equals(victim) ? 1 : 0);
-        await(
+        awaitUnderLoad(
                 "others lead",
                 () -> items(other.status(), "shards")
                                 .filter(shard -> shard.get("leader") instanceof String id
@@ -260,7 +261,7 @@ final class ShardFaultsIT {
     }
 
     private void awaitBalance() throws Exception {
-        await(
+        awaitUnderLoad(
                 "no replica is left to move",
                 () -> items(JsonTree.parse(get("/cluster/balance")), "moves")
                         .allMatch(move -> "lead".equals(move.get("action"))));
@@ -297,17 +298,15 @@ final class ShardFaultsIT {
         return count;
     }
 
-    private void await(String what, Callable<Boolean> condition) throws Exception {
-        long begin = System.nanoTime();
-        while (!condition.call()) {
-            for (Future<?> counter : counters) {
-                if (counter.isDone()) {
-                    counter.get();
+    private void awaitUnderLoad(String what, Callable<Boolean> condition) {
+        await(what, PATIENCE, () -> {
+            for (Future<?> each : counters) {
+                if (each.isDone()) {
+                    each.get();
                 }
             }
-            assertTrue(System.nanoTime() - begin < PATIENCE.toNanos(), what);
-            TimeUnit.MILLISECONDS.sleep(300);
-        }
+            return condition.call();
+        });
     }
 
     /** Repeats the request while it answers 503, because the cluster may be moving a leader. */
@@ -315,7 +314,7 @@ final class ShardFaultsIT {
         HttpRequest request =
                 HttpRequest.newBuilder(URI.create(members.get(0).url() + path)).build();
         AtomicReference<HttpResponse<byte[]>> last = new AtomicReference<>();
-        await(path + " is answered", () -> {
+        awaitUnderLoad(path + " is answered", () -> {
             last.set(http.send(request, BodyHandlers.ofByteArray()));
             return last.get().statusCode() != 503;
         });
@@ -348,13 +347,13 @@ final class ShardFaultsIT {
     }
 
     private void checkLedgers() throws Exception {
-        await(
+        awaitUnderLoad(
                 "nothing is open, and all replicas are equal",
                 () -> items(members.get(0).status(), "shards")
                                 .filter(ShardFaultsIT::isAtRest)
                                 .count()
                         == shards);
-        await(
+        awaitUnderLoad(
                 "nothing is locked",
                 () -> List.of().equals(JsonTree.parse(get("/cluster/locks")).get("locks")));
         for (ClusterMember member : members) {

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -137,7 +138,7 @@ class ClusterTest {
     @Test
     void aMajoritySignsOneCheckpoint() throws Exception {
         for (String name : List.of("a", "b", "c")) {
-            Members.await(name + " signs", () -> signs(current(name)));
+            await(name + " signs", () -> signs(current(name)));
         }
         long height = members.database("b")
                 .put(Members.bytes("cosigned"), Members.bytes("v"))
@@ -163,11 +164,11 @@ class ClusterTest {
         members.database("a").put(Members.bytes("signed"), Members.bytes("v"));
         for (String name : List.of("a", "b", "c")) {
             BlockDb db = current(name);
-            Members.await(
+            await(
                     name + " has a key",
                     () -> db.keys().stream()
                             .anyMatch(key -> key.active() && key.node().equals(name)));
-            Members.await(name + " signs", () -> signs(db));
+            await(name + " signs", () -> signs(db));
             assertNotNull(db.receipt(Members.bytes("signed")));
             String before = db.checkpoint().note();
             assertEquals(

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -71,7 +72,7 @@ class DirectAppenderTest {
 
     @BeforeEach
     void awaitDirectAppenders() {
-        Members.await("both followers get their entries directly", () -> {
+        await("both followers get their entries directly", () -> {
             members.makeLeader("a");
             int before = entriesSentByRatis.get();
             awaitEverywhere(put("a", 1));
@@ -97,8 +98,8 @@ class DirectAppenderTest {
 
     /** Asks nobody, so the leader has to send entry and commit by itself. */
     private static void awaitEverywhere(byte[] key) {
-        FOLLOWERS.forEach(name -> Members.await(
-                name + " has the key", () -> members.database(name).get(key) != null));
+        FOLLOWERS.forEach(name ->
+                await(name + " has the key", () -> members.database(name).get(key) != null));
     }
 
     @Test

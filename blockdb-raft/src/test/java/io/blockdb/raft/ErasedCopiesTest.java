@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -61,7 +62,7 @@ class ErasedCopiesTest {
     }
 
     private static void awaitErased(RaftMember asked, Commit erasure) {
-        Members.await(
+        await(
                 "it is erased everywhere",
                 () -> asked.awaitErased(erasure, Duration.ofSeconds(1)).stream().allMatch(MemberErasure::done));
     }

@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -79,7 +80,7 @@ class FailingFollowerTest {
                             && down.equals(request.getServerRequest().getReplyId())
                             && ids.add(request.getServerRequest().getCallId()));
 
-            Members.await("five requests have gone to c", () -> ids.size() >= 5);
+            await("five requests have gone to c", () -> ids.size() >= 5);
 
             long rounds = ids.get(4) - ids.get(0);
             long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
@@ -124,11 +125,11 @@ class FailingFollowerTest {
             members.drawPort("c");
             members.start(members.config("c", members.peersOf("c"), true));
             ReplicationGroup first = members.member("a").group();
-            Members.await("c is added", () -> first.peers().size() == 3 && !first.isChanging());
+            await("c is added", () -> first.peers().size() == 3 && !first.isChanging());
             members.database("a").put(bytes("before"), bytes("v"));
             long term = first.term();
             members.stop("b");
-            Members.await("the term of a ends", () -> !first.isElected() || first.term() > term);
+            await("the term of a ends", () -> !first.isElected() || first.term() > term);
             CodeInjectionForTesting.remove(RECEIVED);
 
             members.awaitSettled();
@@ -153,7 +154,7 @@ class FailingFollowerTest {
                 return true;
             });
 
-            Members.await("b opens new connections", () -> {
+            await("b opens new connections", () -> {
                 if (members.member("a").isLeader()) {
                     next.group().campaign(members.division("a").getId());
                 }

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -114,11 +115,11 @@ class FaultMonitorTest {
             disk.free = 0;
             put(members.database("a"), "while it is full");
             put(members.database("b"), "too");
-            Members.await("c has no room", () -> small.delay() != null);
+            await("c has no room", () -> small.delay() != null);
             assertArrayEquals(Members.bytes("v"), database.get(Members.bytes("before")));
             assertNull(database.get(Members.bytes("too")));
             disk.free = HookedDisk.REAL;
-            Members.await("c goes on", () -> small.delay() == null);
+            await("c goes on", () -> small.delay() == null);
             put(members.database("c"), "after");
             members.assertIdentical();
         }
@@ -138,7 +139,7 @@ class FaultMonitorTest {
             Random random = new Random(1);
             byte[] large = new byte[1 << 20];
             // The free space is looked at once for many writes.
-            Members.await("c has no room", () -> {
+            await("c has no room", () -> {
                 random.nextBytes(large);
                 members.database(leader).put(Members.bytes("large " + random.nextLong()), large);
                 return small.delay() != null;
@@ -147,7 +148,7 @@ class FaultMonitorTest {
             put(members.database(leader), "with the vote of c");
             assertNull(small.failure());
             disk.free = HookedDisk.REAL;
-            Members.await("c goes on", () -> small.delay() == null);
+            await("c goes on", () -> small.delay() == null);
             put(members.database("c"), "after");
             members.assertIdentical();
         }
@@ -186,7 +187,7 @@ class FaultMonitorTest {
             members.stop("a");
             members.stop("b");
             RaftMember waiting = members.start("b");
-            Members.await("b has its division", () -> waiting.group().division() != null);
+            await("b has its division", () -> waiting.group().division() != null);
             members.division("b").close();
 
             members.start("a");

@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -67,12 +68,12 @@ class HangingDiskTest {
             HangingRaftLog.until(released, hanging);
             try {
                 hanging.group().campaign(members.division(leader).getId());
-                Members.await(
+                await(
                         "a is elected",
                         () -> hanging.group().isElected()
                                 || hanging.disk.hangs()
                                 || !members.member(leader).isLeader());
-                Members.await("b takes a write", () -> {
+                await("b takes a write", () -> {
                     try {
                         members.database("b").put(bytes("k" + System.nanoTime()), bytes("v"));
                         return true;
@@ -80,7 +81,7 @@ class HangingDiskTest {
                         return false;
                     }
                 });
-                Members.await("a knows that the others go on", () -> hanging.delay() != null);
+                await("a knows that the others go on", () -> hanging.delay() != null);
                 assertFalse(hanging.canLead());
                 Exception refused = assertThrows(
                         ReadOnlyException.class, () -> hanging.database().put(bytes("refused"), bytes("v")));
@@ -115,7 +116,7 @@ class HangingDiskTest {
             HangingRaftLog.until(released, members.member("b"));
             try {
                 new Thread(new FutureTask<>(() -> database.put(bytes("k"), bytes("v")))).start();
-                Members.await("b knows that its disk hangs", members.member("b").disk::hangs);
+                await("b knows that its disk hangs", members.member("b").disk::hangs);
 
                 assertNull(database.get(bytes("k")), "only one disk has the write");
             } finally {
@@ -137,7 +138,7 @@ class HangingDiskTest {
             HangingRaftLog.until(released, members.member("b"));
             try {
                 next.campaign(members.division("b").getId());
-                Members.await("b knows that its disk hangs", members.member("b").disk::hangs);
+                await("b knows that its disk hangs", members.member("b").disk::hangs);
                 next.reconnect(members.division("b").getId());
             } finally {
                 released.complete(null);

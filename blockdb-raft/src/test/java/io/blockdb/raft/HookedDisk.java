@@ -1,5 +1,7 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
+
 import io.blockdb.db.Options;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
@@ -49,7 +51,7 @@ final class HookedDisk {
     }
 
     void awaitHeld() {
-        Members.await("the ledger begins a segment", () -> waiting);
+        await("the ledger begins a segment", () -> waiting);
     }
 
     void release() {

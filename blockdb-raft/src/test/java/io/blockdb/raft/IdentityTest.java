@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -74,14 +75,14 @@ class IdentityTest {
         members.ports.put("d", members.ports.remove("c"));
 
         RaftMember successor = join("d");
-        Members.await("d is refused", () -> successor.waitingFor().contains("Run 'cluster remove c'"));
+        await("d is refused", () -> successor.waitingFor().contains("Run 'cluster remove c'"));
         assertEquals(List.of("a", "b", "c"), names());
 
         members.member("a").remove("c");
         members.awaitSettled();
         members.member("a").awaitCurrent().join();
         assertEquals(List.of("a", "b", "d"), names());
-        Members.await("the key of c is retired", () -> signers().equals(List.of("a", "b", "d")));
+        await("the key of c is retired", () -> signers().equals(List.of("a", "b", "d")));
         members.assertIdentical();
     }
 
@@ -143,7 +144,7 @@ class IdentityTest {
 
         RaftMember stranger = join("d");
 
-        Members.await("d is refused", () -> stranger.waitingFor().contains("ledger"));
+        await("d is refused", () -> stranger.waitingFor().contains("ledger"));
         assertEquals(List.of("a", "b", "c"), names());
     }
 

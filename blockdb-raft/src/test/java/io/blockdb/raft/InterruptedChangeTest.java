@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -42,7 +43,7 @@ final class InterruptedChangeTest {
     private void form(String... names) throws IOException {
         members = new Members(root, names);
         members.startAll();
-        Members.await("a leads, and no other member can win", () -> {
+        await("a leads, and no other member can win", () -> {
             removeHooks();
             members.makeLeader("a");
             CodeInjectionForTesting.put(
@@ -120,7 +121,7 @@ final class InterruptedChangeTest {
         long end = logEnd("a");
         lose((receiver, request) -> !receiver.equals("d") && request.getEntriesCount() > 0);
         Future<?> unused = clients.submit(() -> members.database("a").put(bytes("uncommitted"), bytes("v")));
-        Members.await("d has the longest log", () -> logEnd("d") > Math.max(end, logEnd("b")));
+        await("d has the longest log", () -> logEnd("d") > Math.max(end, logEnd("b")));
         group("a").halt();
 
         assertNull(group("c").find("d"));
@@ -135,7 +136,7 @@ final class InterruptedChangeTest {
                 && request.getEntriesList().stream().anyMatch(InterruptedChangeTest::beginsChange)
                 && lost.incrementAndGet() > 0);
         beginToRemoveD();
-        Members.await("the leader has repeated the change", () -> lost.get() >= 6);
+        await("the leader has repeated the change", () -> lost.get() >= 6);
         group("a").halt();
 
         assertAnotherLeads();
@@ -149,17 +150,15 @@ final class InterruptedChangeTest {
         lose((receiver, request) -> request.getEntriesList().stream()
                 .anyMatch(entry -> endsRemoval(entry) || (receiver.equals("c") && beginsChange(entry))));
         beginToRemoveD();
-        Members.await("d knows that it leaves", () -> group("d").isChanging());
+        await("d knows that it leaves", () -> group("d").isChanging());
         group("a").halt();
-        Members.await("Ratis has closed the part of d", () -> !leaving.getInfo().isAlive());
+        await("Ratis has closed the part of d", () -> !leaving.getInfo().isAlive());
 
         assertAnotherLeads();
 
         RaftMember leader = members.member(members.leader());
-        Members.await(
-                "d knows that it has left",
-                () -> members.member("d").waitingFor().contains("was removed"));
-        Members.await(
+        await("d knows that it has left", () -> members.member("d").waitingFor().contains("was removed"));
+        await(
                 "the leader sends nothing to d",
                 () -> leader.host().awaitedCommits(0).followers().stream()
                         .noneMatch(follower -> name(follower.peer().getId()).equals("d")));

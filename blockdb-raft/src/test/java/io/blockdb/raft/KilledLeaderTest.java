@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -59,7 +60,7 @@ class KilledLeaderTest {
                 members.startWith(MemberTimeouts.of(Duration.ofHours(1)), "b", "c");
                 for (String name : List.of("b", "c")) {
                     // Its key is the last thing that a new member writes.
-                    Members.await(name + " signs", () -> signs(members.database(name)));
+                    await(name + " signs", () -> signs(members.database(name)));
                 }
                 members.assertIdentical();
             } finally {

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -94,7 +95,7 @@ class MemberChangesTest {
                             List.copyOf(a.group().peers()),
                             List.of(members.division("a").getPeer()));
 
-            Members.await("b knows", () -> b.waitingFor().contains("was removed"));
+            await("b knows", () -> b.waitingFor().contains("was removed"));
             a.add("b", members.address("b"));
             members.database("b").put(Members.bytes("k"), Members.bytes("v"));
         }
@@ -131,7 +132,7 @@ class MemberChangesTest {
             String leader = members.leader();
             members.member("d").remove(leader);
             RaftMember removed = members.member(leader);
-            Members.await(
+            await(
                     "the removed member stops serving",
                     () -> !removed.waitingFor().isEmpty());
             assertFalse(removed.isLeader());
@@ -148,7 +149,7 @@ class MemberChangesTest {
 
             // It was started to join, and must not do that again.
             members.member("a").remove("d");
-            Members.await("d stays out", () -> members.member("d").waitingFor().contains("takes it back"));
+            await("d stays out", () -> members.member("d").waitingFor().contains("takes it back"));
         }
     }
 
@@ -178,7 +179,7 @@ class MemberChangesTest {
             members.stop(gone);
             String other = members.follower();
             RaftMember leader = members.member(members.leader());
-            Members.await("the leader misses " + gone, () -> isMissed(leader, gone));
+            await("the leader misses " + gone, () -> isMissed(leader, gone));
             refused("no majority", () -> leader.remove(other));
             leader.remove(gone);
             assertEquals(2, leader.members().size());

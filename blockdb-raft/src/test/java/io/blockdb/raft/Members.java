@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -21,8 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -40,8 +39,6 @@ final class Members implements AutoCloseable {
     /** With these times, a busy machine causes no election. */
     static final MemberTimeouts LONG_ELECTION = new MemberTimeouts(
             Duration.ofMillis(250), Duration.ofSeconds(5), Duration.ofSeconds(1), Duration.ofSeconds(20));
-
-    private static final long PATIENCE_SECONDS = 60;
 
     final Path root;
     final Map<String, Integer> ports = new TreeMap<>();
@@ -132,27 +129,6 @@ final class Members implements AutoCloseable {
             start(config(name, peersOf(name), false).withTimes(times));
         }
         running.keySet().forEach(this::database);
-    }
-
-    /** Waits until something is so. */
-    static void await(String what, Condition condition) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        try {
-            while (!condition.isMet()) {
-                if (System.nanoTime() - end > 0) {
-                    throw new AssertionError("not within " + PATIENCE_SECONDS + " s: " + what);
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-            }
-        } catch (IOException e) {
-            throw new AssertionError(what, e);
-        }
-    }
-
-    /** What may become true. */
-    @FunctionalInterface
-    interface Condition {
-        boolean isMet() throws IOException;
     }
 
     RaftMember member(String name) {

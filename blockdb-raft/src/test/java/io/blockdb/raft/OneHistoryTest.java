@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -72,7 +73,7 @@ class OneHistoryTest {
     }
 
     private static void assertStopsBeforeItServes(RaftMember member) {
-        Members.await("it stops", () -> {
+        await("it stops", () -> {
             assertThrows(IllegalStateException.class, member::database);
             return member.failure() instanceof DivergedHistoryException;
         });
@@ -103,12 +104,11 @@ class OneHistoryTest {
 
         RaftMember alone = members.start(members.config("c", List.of(), false));
 
-        Members.await("c waits", () -> alone.waitingFor().contains("start it with --peers or --join"));
+        await("c waits", () -> alone.waitingFor().contains("start it with --peers or --join"));
     }
 
     private void awaitProblem(String name, String text) {
-        Members.await(
-                name + " says: " + text, () -> members.member(name).problem().contains(text));
+        await(name + " says: " + text, () -> members.member(name).problem().contains(text));
     }
 
     private void rejoin(String name) throws IOException {
@@ -141,13 +141,13 @@ class OneHistoryTest {
     }
 
     private void awaitListed() {
-        Members.await(
+        await(
                 "c lists all",
                 () -> FormerCluster.addresses(members.directory("c")).size() == 3);
     }
 
     private void awaitDefeat(String name, String why) {
-        Members.await(name + " stops", () -> members.member(name).failure() != null);
+        await(name + " stops", () -> members.member(name).failure() != null);
         awaitProblem(name, why);
     }
 
@@ -186,8 +186,7 @@ class OneHistoryTest {
         }
         introduce();
         String loser = goesOn ? "c" : "a";
-        Members.await(
-                loser + " gives way", () -> !members.member(loser).problem().isEmpty());
+        await(loser + " gives way", () -> !members.member(loser).problem().isEmpty());
         assertFalse(members.member(loser).problem().contains("until you choose"));
         awaitDefeat(loser, "this member has stopped");
         members.database(goesOn ? "a" : "c").put(bytes("at last"), VALUE);
@@ -201,30 +200,28 @@ class OneHistoryTest {
         members.database("a").put(bytes("lost by the recovery"), VALUE);
         long written = members.head("a").timestamp();
         members.close();
-        Members.await("the write is clearly older", () -> Clocks.now(0).time() - written > 5_000_000);
+        await("the write is clearly older", () -> Clocks.now(0).time() - written > 5_000_000);
         recoverElsewhere();
         members.database("c").put(bytes("only on c"), VALUE);
         members.stop("c");
         startWithoutPeers("c");
 
         RaftMember first = startWithoutPeers("a");
-        Members.await(
+        await(
                 "c names a",
                 () -> members.member("c").host().state().condition().warning().contains(members.address("a")));
         members.database("c").put(bytes("beside a minority"), VALUE);
         assertEquals("", first.host().generations.pauseReason());
 
         startWithoutPeers("b");
-        Members.await("a stops", () -> {
+        await("a stops", () -> {
             assertThrows(IllegalStateException.class, first::database);
             return first.failure() != null;
         });
         awaitDefeat("b", "has replaced this cluster");
         awaitProblem("a", "that the other history lacks");
         members.database("c").put(bytes("after"), VALUE);
-        Members.await(
-                "c is well",
-                () -> members.member("c").host().state().condition().equals(MemberCondition.NONE));
+        await("c is well", () -> members.member("c").host().state().condition().equals(MemberCondition.NONE));
     }
 
     @Test
@@ -236,7 +233,7 @@ class OneHistoryTest {
         for (String name : List.of("a", "b")) {
             members.start(members.config(name, List.of(), false, Members.OPTIONS.withEnvironment(nextWeek)));
         }
-        Members.await("a serves", () -> members.member("a").waitingFor().isEmpty());
+        await("a serves", () -> members.member("a").waitingFor().isEmpty());
         assertTrue(Duration.ofNanos(System.nanoTime() - begun).toSeconds() >= GenerationMonitor.LISTEN_TICKS);
     }
 
@@ -344,7 +341,7 @@ class OneHistoryTest {
             members.start(name);
         }
 
-        Members.await("one says why", () -> {
+        await("one says why", () -> {
             members.running.values().forEach(member -> assertThrows(IllegalStateException.class, member::database));
             return members.running.values().stream()
                     .anyMatch(member -> member.failure() instanceof DivergedHistoryException);

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -51,10 +52,9 @@ final class QuorumSignerTest {
             members.awaitSettled();
             String leader = members.leader();
             RaftMember asking = members.member(leader);
-            Members.await(
-                    "all three sign", () -> signers(asking, write(asking, 3)).size() == 3);
+            await("all three sign", () -> signers(asking, write(asking, 3)).size() == 3);
             List<String> two = new ArrayList<>();
-            Members.await("the third member is not asked", () -> {
+            await("the third member is not asked", () -> {
                 Checkpoint signed = write(asking, 2);
                 two.clear();
                 two.addAll(signers(asking, signed));

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -57,9 +58,7 @@ class RatisAssumptionsTest {
 
     /** Waits until one thread has made these calls, one directly after the other. */
     private void awaitCalls(String pattern) {
-        Members.await(
-                "a thread calls " + pattern,
-                () -> ratis.callsOfEachThread().anyMatch(calls -> calls.contains(pattern)));
+        await("a thread calls " + pattern, () -> ratis.callsOfEachThread().anyMatch(calls -> calls.contains(pattern)));
     }
 
     /** The appender sends directly in {@code getWaitTimeMs}, replaces the signal, and pauses in the question for a snapshot. */
@@ -84,7 +83,7 @@ class RatisAssumptionsTest {
         long index = ratis.commit();
 
         assertTrue(ratis.callsOfThisThread().contains("notify(last=" + index), ratis::callsOfThisThread);
-        Members.await(
+        await(
                 "the commit is reported",
                 () -> ratis.callsOfEachThread()
                         .anyMatch(calls ->
@@ -106,13 +105,13 @@ class RatisAssumptionsTest {
     void aRequestIsPendingFromBeforeItArrivesUntilItsAnswerIsTold() throws IOException {
         ratis.holdSyncsOfFollower();
         long index = ratis.append();
-        Members.await("the entry arrives", () -> ratis.follower.getRaftLog().getNextIndex() > index);
+        await("the entry arrives", () -> ratis.follower.getRaftLog().getNextIndex() > index);
 
         assertEquals(index + 1, ratis.appender().getFollower().getNextIndex());
         assertEquals(index - 1, ratis.appender().getFollower().getMatchIndex());
         awaitCalls("increaseNextIndex(pending)");
         ratis.releaseSyncs();
-        Members.await(
+        await(
                 "the answer is reported",
                 () -> ratis.callsOfEachThread()
                         .anyMatch(calls ->
@@ -135,7 +134,7 @@ class RatisAssumptionsTest {
         ratis.appender()
                 .getLeaderState()
                 .onFollowerSuccessAppendEntries(ratis.appender().getFollower());
-        Members.await("the leader commits", () -> ratis.leader.getRaftLog().getLastCommittedIndex() == index);
+        await("the leader commits", () -> ratis.leader.getRaftLog().getLastCommittedIndex() == index);
 
         AppendEntriesReplyProto announced = send(request(index + 1, false)).join();
         assertEquals(index, announced.getFollowerCommit());

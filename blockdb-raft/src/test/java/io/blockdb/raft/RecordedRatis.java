@@ -1,5 +1,7 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
+
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.raft.group.ReplicationGroup;
@@ -83,7 +85,7 @@ final class RecordedRatis implements AutoCloseable {
         leader = start(places, "a", group);
         follower = start(places, "b", group);
         leading.use(leader.getRaftServer());
-        Members.await("a leads", () -> {
+        await("a leads", () -> {
             leading.campaign(leader.getId());
             return leading.leads();
         });
@@ -235,7 +237,7 @@ final class RecordedRatis implements AutoCloseable {
 
     long commit() {
         long index = append();
-        Members.await("the entry is committed", () -> leader.getRaftLog().getLastCommittedIndex() >= index);
+        await("the entry is committed", () -> leader.getRaftLog().getLastCommittedIndex() >= index);
         return index;
     }
 
@@ -253,7 +255,7 @@ final class RecordedRatis implements AutoCloseable {
     }
 
     void awaitHeldSync() {
-        Members.await("the follower begins a sync", () -> syncHeld);
+        await("the follower begins a sync", () -> syncHeld);
     }
 
     void releaseSyncs() {

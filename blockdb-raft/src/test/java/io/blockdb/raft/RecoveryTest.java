@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -76,7 +77,7 @@ class RecoveryTest {
             });
             members.member(follower).group().suspend();
             new Thread(write).start();
-            Members.await("the leader steps down", () -> !members.member(leader).isLeader());
+            await("the leader steps down", () -> !members.member(leader).isLeader());
 
             members.stop(follower);
             members.start(follower);
@@ -109,7 +110,7 @@ class RecoveryTest {
             });
 
             put(members, leader, "third");
-            Members.await(
+            await(
                     "the log is applied",
                     () -> Arrays.equals(
                             bytes("third"), members.database(follower).get(ACCOUNTS, KEY)));

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -94,7 +95,7 @@ final class ReplicationGroupTest {
         FutureTask<Boolean> leaving = task(group::leave);
         Thread leaver = new Thread(leaving);
         leaver.start();
-        Members.await("leaving waits or ends", () -> leaving.isDone() || leaver.getState() == Thread.State.BLOCKED);
+        await("leaving waits or ends", () -> leaving.isDone() || leaver.getState() == Thread.State.BLOCKED);
         start.mayEnd.complete(true);
 
         leaving.get();
@@ -133,7 +134,7 @@ final class ReplicationGroupTest {
     void theThreadThatProposesAppendsTheEntry() throws Exception {
         start.mayEnd.complete(true);
         entering.get();
-        Members.await("the member leads", group::leads);
+        await("the member leads", group::leads);
 
         group.submit(new byte[1]);
 

@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -72,7 +73,7 @@ class RetentionClusterTest {
             a.gate().admit(older);
 
             members.start("c");
-            Members.await("a hears from c", () -> a.members().stream().allMatch(MemberStatus::reachable));
+            await("a hears from c", () -> a.members().stream().allMatch(MemberStatus::reachable));
             retention.placeHold("h", TABLE, bytes("held"), "order", "");
             assertThrows(MemberRefusedException.class, () -> a.gate().admit(older));
             members.awaitSettled();
@@ -86,11 +87,11 @@ class RetentionClusterTest {
             }
 
             retention.eraseAfter(TABLE, Duration.ofSeconds(1), "");
-            Members.await("the free value is erased", () -> isErased(members.database("b"), "free"));
+            await("the free value is erased", () -> isErased(members.database("b"), "free"));
             members.stop("a");
             assertFalse(isErased(members.database("b"), "held"));
             members.database("b").retention().releaseHold("h", "", "");
-            Members.await("the released value is erased", () -> isErased(members.database("c"), "held"));
+            await("the released value is erased", () -> isErased(members.database("c"), "held"));
             members.assertIdentical();
         }
     }

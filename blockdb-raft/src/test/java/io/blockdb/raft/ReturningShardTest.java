@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -45,10 +46,10 @@ final class ReturningShardTest {
         ShardSettings settings = new ShardSettings(2, 2, 0);
         leader = members.address("a");
         a = start(new RaftHost(members.config("a", List.of(), false), settings));
-        Members.await("a serves", () -> a.serving(0) != null && a.serving(1) != null);
+        await("a serves", () -> a.serving(0) != null && a.serving(1) != null);
         hostOfB = new RaftHost(members.config("b", List.of(leader), true), settings);
         b = start(hostOfB);
-        Members.await("b has joined", () -> b.serving(0) != null);
+        await("b has joined", () -> b.serving(0) != null);
         adopt();
     }
 
@@ -63,7 +64,7 @@ final class ReturningShardTest {
 
     private void adopt() throws IOException {
         b.adopt(1, leader);
-        Members.await("b serves the shard", () -> b.serving(1) != null);
+        await("b serves the shard", () -> b.serving(1) != null);
     }
 
     private Set<String> voters() {
@@ -83,7 +84,7 @@ final class ReturningShardTest {
             b.retire(1);
             return true;
         });
-        Members.await("the replica is leaving", () -> b.isLeaving(1));
+        await("the replica is leaving", () -> b.isLeaving(1));
         assertThrows(NotServedException.class, () -> b.adopt(1, leader));
         b.release(1);
         retiring.get();
@@ -99,7 +100,7 @@ final class ReturningShardTest {
         b.adopt(1, leader);
         a.expel(1, "b");
         RaftMember replica = Objects.requireNonNull(hostOfB.member(1));
-        Members.await("b waits to be asked again", () -> replica.waitingFor().contains("to assign shard 1"));
+        await("b waits to be asked again", () -> replica.waitingFor().contains("to assign shard 1"));
         assertEquals(Set.of("a"), voters());
 
         adopt();

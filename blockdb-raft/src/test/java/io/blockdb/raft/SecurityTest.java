@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -60,13 +61,11 @@ class SecurityTest {
             }
             members.drawPort("c");
             RaftMember newcomer = members.start(members.config("c", List.of(address), true));
-            Members.await(
-                    "the newcomer says why it waits",
-                    () -> newcomer.waitingFor().contains("secret"));
+            await("the newcomer says why it waits", () -> newcomer.waitingFor().contains("secret"));
             try (MemberChannels same = new MemberChannels(MemberTls.of(SECRET), shard -> RecipientId.UNKNOWN)) {
                 awaitRefusal(same, members.address("c"), "it has no secret");
             }
-            Members.await(
+            await(
                     "the operator sees the reason too",
                     () -> assertThrows(
                                     MemberRefusedException.class,
@@ -81,7 +80,7 @@ class SecurityTest {
     }
 
     private static void awaitRefusal(MemberChannels channels, String address, String reason) {
-        Members.await(reason, () -> refusal(channels, address).contains(reason));
+        await(reason, () -> refusal(channels, address).contains(reason));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -27,7 +28,7 @@ class ShardGenerationsTest {
     private static ShardedMember start(Members members) throws IOException {
         ShardedMember server = new ShardedMember(members.config("a", List.of(), false), new ShardSettings(2, 3, 0));
         server.start();
-        Members.await("it serves", () -> server.serving(0) != null && server.serving(1) != null);
+        await("it serves", () -> server.serving(0) != null && server.serving(1) != null);
         return server;
     }
 
@@ -59,17 +60,17 @@ class ShardGenerationsTest {
             replica(older, 1).group().suspend();
 
             first.host().generations.watch(List.of(copy.address("a")));
-            Members.await("the older one pauses", () -> first.problem().contains("pauses until all shards"));
+            await("the older one pauses", () -> first.problem().contains("pauses until all shards"));
             assertNull(first.failure());
             assertEquals("", replica(newer, 0).waitingFor());
 
             replica(older, 1).group().resume();
             if (hasWritten) {
                 for (ShardedMember side : List.of(older, newer)) {
-                    Members.await("both wait", () -> replica(side, 0).problem().contains("until you choose"));
+                    await("both wait", () -> replica(side, 0).problem().contains("until you choose"));
                 }
             } else {
-                Members.await("the older one stops", () -> first.failure() != null);
+                await("the older one stops", () -> first.failure() != null);
                 writeToShardOne(newer, "after");
             }
         }

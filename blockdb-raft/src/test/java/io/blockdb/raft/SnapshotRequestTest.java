@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
@@ -67,10 +68,10 @@ class SnapshotRequestTest {
         CodeInjectionForTesting.put(
                 IN_RATIS, (local, remote, arguments) -> entered.complete(true) && second.complete(send(request())));
 
-        Members.await("a request is taken", () -> send(request()) == Status.Code.OK);
+        await("a request is taken", () -> send(request()) == Status.Code.OK);
 
         assertEquals(Status.Code.UNAVAILABLE, second.join());
-        Members.await("a later request is taken", () -> send(request()) == Status.Code.OK);
+        await("a later request is taken", () -> send(request()) == Status.Code.OK);
     }
 
     /** From a to b. */

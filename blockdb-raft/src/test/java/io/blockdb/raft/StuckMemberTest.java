@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -98,7 +99,7 @@ class StuckMemberTest {
 
     private void assertCatchesUp() throws IOException {
         members.database("a").put(bytes("last"), bytes("v"));
-        Members.await("c has the last write", () -> members.database("c").get(bytes("last")) != null);
+        await("c has the last write", () -> members.database("c").get(bytes("last")) != null);
         assertNull(members.member("c").failure());
         members.assertIdentical();
     }
@@ -152,14 +153,14 @@ class StuckMemberTest {
         byte[] key = bytes("ann");
         cable.cut();
         CompletableFuture<?> write = members.database("c").writeAsync(new WriteBatch().put(USERS, key, ADDRESS));
-        Members.await("b has the write", () -> write.isDone() || atLeader.get(USERS, key) != null);
+        await("b has the write", () -> write.isDone() || atLeader.get(USERS, key) != null);
         members.database("a").put(USERS, key, bytes("newer"));
         members.makeLeader("a");
         members.purgeLog("a");
         members.purgeLog("b");
         cable.mend();
 
-        Members.await("the write is answered", () -> {
+        await("the write is answered", () -> {
             members.database("a").put(USERS, bytes("bob"), ADDRESS);
             return write.isDone();
         });
@@ -226,7 +227,7 @@ class StuckMemberTest {
         members.member("c").group().suspend();
         members.database("a").put(bytes("missed"), bytes("v"));
 
-        Members.await(
+        await(
                 "a knows it",
                 () -> members.member("a").members().stream()
                         .anyMatch(member ->
@@ -252,7 +253,7 @@ class StuckMemberTest {
 
         disk.free = 40 << 20;
 
-        Members.await(
+        await(
                 "another member leads",
                 () -> List.of("a", "b").contains(members.member("b").leaderId()));
         members.database("b").put(bytes("k"), bytes("v"));
@@ -260,7 +261,7 @@ class StuckMemberTest {
 
         // A write that was on its way to c must go to the new leader, and not fail for the disk of c.
         RaftMember former = members.member("c");
-        Members.await("c has stepped down", () -> !former.group().isElected());
+        await("c has stepped down", () -> !former.group().isElected());
         ByteWriter late = ProposalHeader.begin(former.group().term(), 1, 1);
         ProposalCodec.write(late, List.of());
         assertEquals(MemberService.SubmitOutcome.NOT_APPENDED, former.submit(late.toBytes()));
@@ -269,7 +270,7 @@ class StuckMemberTest {
     @Test
     void aMemberStopsWhileItCannotApply() throws IOException {
         RaftMember full = fillLedgerOfC();
-        Members.await("c has no room", () -> {
+        await("c has no room", () -> {
             fill(1);
             return full.delay() != null;
         });
@@ -286,7 +287,7 @@ class StuckMemberTest {
     void aMemberFetchesTheEntryThatItCouldNotApply() throws IOException {
         RaftMember full = fillLedgerOfC();
         disk.free = 0;
-        Members.await("c leaves its group", () -> {
+        await("c leaves its group", () -> {
             fill(1);
             return full.delay() != null && full.group().division() == null;
         });
@@ -295,7 +296,7 @@ class StuckMemberTest {
 
         disk.free = HookedDisk.REAL;
 
-        Members.await("c is ready", () -> full.notReadyReason().isEmpty());
+        await("c is ready", () -> full.notReadyReason().isEmpty());
         members.database("c").put(bytes("k"), bytes("v"));
     }
 
@@ -315,7 +316,7 @@ class StuckMemberTest {
     void aMemberThatCannotApplyTakesNoMoreEntriesThanItsHeapHolds() throws IOException {
         RaftMember full = fillLedgerOfC();
 
-        Members.await("c leaves its group", () -> {
+        await("c leaves its group", () -> {
             fill(4);
             return full.delay() != null && full.group().division() == null;
         });

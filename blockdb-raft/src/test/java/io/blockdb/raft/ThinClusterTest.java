@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -80,7 +81,7 @@ class ThinClusterTest {
     private static void awaitThin(Members members, String name) {
         BlockDb db = members.database(name);
         members.member(name).awaitCurrent().join();
-        Members.await(name + " has freed the space", () -> db.stats().ledgerBytes() < VALUES * VALUE_BYTES / 5);
+        await(name + " has freed the space", () -> db.stats().ledgerBytes() < VALUES * VALUE_BYTES / 5);
     }
 
     private static void assertValues(BlockDb db) throws IOException {

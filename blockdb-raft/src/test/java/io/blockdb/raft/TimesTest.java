@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -50,16 +51,16 @@ class TimesTest {
                     members.config("a", members.peersOf("a"), false, Members.OPTIONS.withEnvironment(ahead)));
             members.start("b");
             members.start("c");
-            Members.await(
+            await(
                     "the others report a",
                     () -> members.member("b").clockWarning().contains("a is 3")
                             && members.member("c").clockWarning().contains("ms ahead"));
-            Members.await("a knows", () -> wrong.clockWarning().contains("it does not lead"));
-            Members.await(
+            await("a knows", () -> wrong.clockWarning().contains("it does not lead"));
+            await(
                     "another one leads",
                     () -> !wrong.isLeader() && !members.leader().equals("a"));
             // It may win a later election and hand over again, which leaves the outcome of a write unknown.
-            Members.await("a takes a write", () -> {
+            await("a takes a write", () -> {
                 try {
                     members.database("a").put(Members.bytes("key"), Members.bytes("v"));
                     return true;
@@ -67,7 +68,7 @@ class TimesTest {
                     return false;
                 }
             });
-            Members.await(
+            await(
                     "b lists the difference",
                     () -> members.member("b").members().stream()
                             .anyMatch(member -> member.nodeId().equals("a") && member.clockOffsetMillis() > 3_000_000));
@@ -112,7 +113,7 @@ class TimesTest {
             members.awaitSettled();
             clocks.get("b").ignored.set(HOUR_MICROS);
             clocks.get("c").ignored.set(HOUR_MICROS);
-            Members.await(
+            await(
                     "a reports both jumps",
                     () -> members.member("a").members().stream()
                                     .filter(member ->
@@ -122,7 +123,7 @@ class TimesTest {
 
             clocks.get("a").offset.set(HOUR_MICROS); // It has run for the hour in which the others were paused.
             for (RaftMember member : members.running.values()) {
-                Members.await(
+                await(
                         "it has the new time, and no warning",
                         () -> member.host().config.clock().micros()
                                         > system.clock().micros() + HOUR_MICROS / 2
@@ -146,20 +147,20 @@ class TimesTest {
                     members.config("b", members.peersOf("b"), false, Members.OPTIONS.withEnvironment(settable)));
             members.awaitSettled();
             offset.set(HOUR_MICROS);
-            Members.await("both have voted", () -> right.host().config.clock().doubt() != null && !wrong.canLead());
+            await("both have voted", () -> right.host().config.clock().doubt() != null && !wrong.canLead());
             BlockDb db = right.database();
             db.createTable(table, TablePolicy.VERSIONED, true);
             db.put(table, key, key);
             db.retention().eraseAfter(table, Duration.ofSeconds(1), "");
 
-            Members.await(
+            await(
                     "erasing pauses",
                     () -> db.duties().stream()
                             .anyMatch(duty ->
                                     duty.name().equals("retention") && duty.state() == DutyStatus.State.PAUSED));
             assertThrows(ReadOnlyException.class, () -> db.retention().eraseDue());
             offset.set(0);
-            Members.await("erasing goes on", () -> db.find(table, key).state() == Revision.State.ERASED);
+            await("erasing goes on", () -> db.find(table, key).state() == Revision.State.ERASED);
         }
     }
 
@@ -211,7 +212,7 @@ class TimesTest {
             // Far more than the few entries that new members write.
             for (int beat = 0; beat < 40; beat++) {
                 long begin = System.nanoTime();
-                Members.await("heartbeat " + beat, () -> {
+                await("heartbeat " + beat, () -> {
                     long waited = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
                     return leader.silenceMillis(follower) < waited;
                 });

@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import static io.blockdb.raft.Members.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -168,8 +169,7 @@ class UpgradeTest {
 
     private static void awaitOpen(Members members, String... names) {
         for (String name : names) {
-            Members.await(
-                    name + " knows that all are upgraded", members.member(name).gate()::isOpen);
+            await(name + " knows that all are upgraded", members.member(name).gate()::isOpen);
         }
     }
 

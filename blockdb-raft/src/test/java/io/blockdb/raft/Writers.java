@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import io.blockdb.db.BlockDb;
@@ -50,7 +51,7 @@ final class Writers implements AutoCloseable {
 
     void awaitMore(int writes) {
         int before = count();
-        Members.await(writes + " more writes", () -> count() >= before + writes);
+        await(writes + " more writes", () -> count() >= before + writes);
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.blockdb.server;
 
-import static io.blockdb.server.http.ShardedServers.await;
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -149,7 +149,7 @@ final class AccessPolicyClusterTest {
         member.close();
         start(cluster, member, settings);
         for (Machine each : cluster.members) {
-            Machines.await(() -> each.get("/health/ready"), Machine.Answer::succeeded);
+            await(() -> each.get("/health/ready"), Machine.Answer::succeeded);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.server;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -83,10 +84,10 @@ class AnchoredClusterTest {
         Machine first = members.get(0);
         for (int i = 0; i < 8; i++) {
             String body = "{'key':'" + prefix + i + "','value':'v'}";
-            Machines.await(() -> first.send("POST", "/api/v1/put", body), Answer::succeeded);
+            await(() -> first.send("POST", "/api/v1/put", body), Answer::succeeded);
         }
         for (Machine member : members) {
-            Machines.await(() -> member.get("/health"), health -> {
+            await(() -> member.get("/health"), health -> {
                 List<String> sizes = sizes(first);
                 return !sizes.isEmpty() && health.fields("blocks").equals(sizes);
             });

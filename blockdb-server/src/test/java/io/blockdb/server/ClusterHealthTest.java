@@ -1,6 +1,6 @@
 package io.blockdb.server;
 
-import static io.blockdb.server.Machines.await;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

@@ -1,5 +1,7 @@
 package io.blockdb.server;
 
+import static io.blockdb.testing.Await.await;
+
 import io.blockdb.server.Machine.Answer;
 import io.blockdb.server.security.tls.TestAuthority;
 import io.blockdb.testing.Cable;
@@ -12,16 +14,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The machines of one cluster, as a careful operator's script sees them: through HTTP. */
 final class Machines implements AutoCloseable {
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(3);
 
     /** Small enough for many servers in one heap. */
     static final Map<String, String> SMALL = Map.of(
@@ -154,21 +152,6 @@ final class Machines implements AutoCloseable {
         return await(
                 () -> asked.get("/cluster/health"),
                 health -> health.field("cause").contains(part));
-    }
-
-    /** Repeats a request until its answer is the expected one. */
-    static Answer await(Callable<Answer> request, Predicate<Answer> expected) throws Exception {
-        long begin = System.nanoTime();
-        for (int pauseMillis = 100; ; pauseMillis = Math.min(500, pauseMillis + 10)) {
-            Answer answer = request.call();
-            if (expected.test(answer)) {
-                return answer;
-            }
-            if (System.nanoTime() - begin > PATIENCE_NANOS) {
-                throw new AssertionError("the answer is still " + answer);
-            }
-            TimeUnit.MILLISECONDS.sleep(pauseMillis);
-        }
     }
 
     @Override

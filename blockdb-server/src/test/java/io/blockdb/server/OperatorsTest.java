@@ -1,7 +1,7 @@
 package io.blockdb.server;
 
-import static io.blockdb.server.Machines.await;
 import static io.blockdb.server.Machines.awaitCause;
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

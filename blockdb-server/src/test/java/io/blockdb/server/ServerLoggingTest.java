@@ -1,5 +1,6 @@
 package io.blockdb.server;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,7 +13,6 @@ import io.blockdb.server.config.LogFormat;
 import io.blockdb.server.config.LoggingSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.RunningServer;
-import io.blockdb.server.http.ShardedServers;
 import io.blockdb.server.security.AuditTrail;
 import io.blockdb.server.security.RequestMetadata;
 import java.io.IOException;
@@ -133,8 +133,7 @@ class ServerLoggingTest {
 
             Files.move(away, audit.getParent());
             assertEquals(200, server.get(get).status());
-            ShardedServers.await(
-                    "it is healthy", () -> server.get("/health").field("status").equals("healthy"));
+            await("it is healthy", () -> server.get("/health").field("status").equals("healthy"));
             assertEquals("half a line", Files.readAllLines(audit).get(0));
         }
         logs.stop();
@@ -150,7 +149,7 @@ class ServerLoggingTest {
             if (replaced) {
                 Files.createFile(audit);
             }
-            ShardedServers.await("the new file has a line", () -> {
+            await("the new file has a line", () -> {
                 LoggerFactory.getLogger(AuditTrail.READS_LOGGER).info("read");
                 return audit.toFile().length() > 0;
             });

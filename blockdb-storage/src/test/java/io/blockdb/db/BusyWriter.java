@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
@@ -65,10 +66,8 @@ final class BusyWriter implements AutoCloseable {
     }
 
     /** Waits until a number is answered. Returns the last one. */
-    int awaitAnswered(int number) throws InterruptedException {
-        while (answered < number && !end.isDone()) {
-            Thread.sleep(1);
-        }
+    int awaitAnswered(int number) {
+        await("answer " + number, () -> answered >= number || end.isDone());
         return answered;
     }
 

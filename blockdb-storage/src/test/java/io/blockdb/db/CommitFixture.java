@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.Environment;
@@ -18,7 +19,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** An embedded database in memory whose committing thread can be stopped, and the threads that write to it. */
@@ -115,16 +115,8 @@ final class CommitFixture implements AutoCloseable {
     <T> FutureTask<T> startAndAwaitWaiting(Callable<T> task) {
         FutureTask<T> future = start(task);
         Thread thread = lastThread();
-        await(() -> thread.getState() == Thread.State.WAITING);
+        await("the thread waits", () -> thread.getState() == Thread.State.WAITING);
         return future;
-    }
-
-    static void await(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() < deadline, "waited too long");
-            Thread.onSpinWait();
-        }
     }
 
     static <T> T get(Future<T> future) throws Exception {

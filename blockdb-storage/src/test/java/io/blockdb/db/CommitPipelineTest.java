@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -305,7 +306,7 @@ class CommitPipelineTest {
             fixture.db.close();
             return null;
         });
-        CommitFixture.await(() -> closed(fixture.db));
+        await("the database is closed", () -> closed(fixture.db));
         assertThrows(IllegalStateException.class, () -> put("late"));
         assertThrows(IllegalStateException.class, () -> putAsync("late"));
         fixture.letLeaderGo();
@@ -353,7 +354,7 @@ class CommitPipelineTest {
                 writers.add(racing.start(() -> writeUntilClosed(racing.db, prefix, async, begun)));
             }
             int before = round * 5;
-            CommitFixture.await(() -> begun.get() > before);
+            await("another write begins", () -> begun.get() > before);
             racing.close();
             try (BlockDb again = racing.reopen()) {
                 for (int w = 0; w < 8; w++) {

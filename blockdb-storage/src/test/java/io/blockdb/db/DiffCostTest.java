@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -127,7 +128,9 @@ class DiffCostTest {
             assertEquals(new Cost(1, 1_001, 1), diff(reader, yesterday, DiffQuery.of(TABLE)));
         }
         try (BlockDb writer = open()) {
-            CommitFixture.await(() -> writer.engine().state().index().state().expiring(TABLE, 0, 0) != null);
+            await(
+                    "an expiring entry",
+                    () -> writer.engine().state().index().state().expiring(TABLE, 0, 0) != null);
         }
         try (BlockDb reader = BlockDb.open(directory, options().withReadOnly(true))) {
             Cost cost = diff(reader, yesterday, DiffQuery.of(TABLE));

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import static io.blockdb.db.Ask.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -42,14 +43,8 @@ class DutiesOfDatabaseTest {
                 .orElseThrow();
     }
 
-    private static DutyStatus await(BlockDb db, String name, Predicate<DutyStatus> expected)
-            throws InterruptedException {
-        for (; ; Thread.sleep(5)) {
-            DutyStatus status = duty(db, name);
-            if (expected.test(status)) {
-                return status;
-            }
-        }
+    private static DutyStatus awaitDuty(BlockDb db, String name, Predicate<DutyStatus> expected) {
+        return await(() -> duty(db, name), expected);
     }
 
     /** Leaves a closed database with one value, and lets ten days pass. */
@@ -80,12 +75,12 @@ class DutiesOfDatabaseTest {
     void anErasureThatWaitsForTheClockIsPausedUntilNothingIsDue() throws Exception {
         visitTenDaysAgo(1);
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
-            DutyStatus paused = await(db, "retention", each -> each.state() == State.PAUSED);
+            DutyStatus paused = awaitDuty(db, "retention", each -> each.state() == State.PAUSED);
             assertEquals(9, Math.round((double) paused.behind() / DAY_SECONDS));
             assertEquals(0, paused.lastSuccess());
             assertTrue(String.valueOf(paused.problem()).startsWith("erasing old values is paused: the clock"));
             assertEquals(1, db.retention().eraseDue());
-            DutyStatus after = await(db, "retention", each -> each.state() == State.IDLE);
+            DutyStatus after = awaitDuty(db, "retention", each -> each.state() == State.IDLE);
             assertEquals(0, after.behind());
         }
     }
@@ -94,7 +89,8 @@ class DutiesOfDatabaseTest {
     void aLongRestIsNoProblemWhileNothingIsDue() throws Exception {
         visitTenDaysAgo(30);
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
-            assertNull(await(db, "retention", each -> each.lastSuccess() > 0).problem());
+            assertNull(
+                    awaitDuty(db, "retention", each -> each.lastSuccess() > 0).problem());
         }
     }
 
@@ -130,7 +126,7 @@ class DutiesOfDatabaseTest {
             assertEquals(State.FAILING, failing.state());
             assertTrue(failing.behind() > 0);
             disk.clearFaults();
-            await(db, "flush", each -> each.state() == State.IDLE);
+            awaitDuty(db, "flush", each -> each.state() == State.IDLE);
             // A report counts before it reads the state, so the first idle one may have an older count.
             DutyStatus after = duty(db, "flush");
             assertEquals(0, after.behind());
@@ -143,7 +139,7 @@ class DutiesOfDatabaseTest {
         Duty added = new Duty("example", "giving an example", () -> StepResult.DONE).every(Duration.ofMillis(1));
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
             db.engine().state().duties().add(added).start();
-            await(db, "example", each -> each.lastSuccess() > 0);
+            awaitDuty(db, "example", each -> each.lastSuccess() > 0);
             assertFalse(added.isCancelled());
         }
         assertTrue(added.isCancelled());

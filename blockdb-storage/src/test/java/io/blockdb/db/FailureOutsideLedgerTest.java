@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -29,8 +30,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,7 +41,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class FailureOutsideLedgerTest {
     private static final Path INDEX = Workload.ROOT.resolve("index");
-    private static final long PATIENCE_NANOS = 120_000_000_000L;
 
     private final Random random = Seed.random();
     private final MemoryFileSystem files = new MemoryFileSystem();
@@ -62,14 +60,6 @@ class FailureOutsideLedgerTest {
         for (int i = 0; i < count; i++) {
             db.put(key(written), value(written));
             written++;
-        }
-    }
-
-    private static void await(BooleanSupplier condition) {
-        long begin = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, "it takes for ever");
-            LockSupport.parkNanos(100_000);
         }
     }
 
@@ -159,7 +149,7 @@ class FailureOutsideLedgerTest {
             checkAfterCrashes();
 
             files.clearFaults();
-            await(() -> db.engine().upkeepProblem() == null);
+            await("no upkeep problem", () -> db.engine().upkeepProblem() == null);
             put(db, 200);
             check(db);
         }
@@ -221,7 +211,7 @@ class FailureOutsideLedgerTest {
             }
             CorruptionException missing = assertThrows(CorruptionException.class, () -> check(db));
             assertTrue(missing.getMessage().contains("missing"), missing::getMessage);
-            await(() -> db.engine().writeFailure() != null);
+            await("a write failure", () -> db.engine().writeFailure() != null);
         }
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
             check(db);
@@ -268,7 +258,7 @@ class FailureOutsideLedgerTest {
             put(db, 5);
 
             files.setUsableSpace(1 << 30);
-            await(() -> db.engine().upkeepProblem() == null);
+            await("no upkeep problem", () -> db.engine().upkeepProblem() == null);
             assertTrue(db.stats().compactions() > 0, "the compaction was only postponed");
             check(db);
         }
@@ -301,7 +291,7 @@ class FailureOutsideLedgerTest {
             put(db, 10);
             files.failWhen((operation, path, number) ->
                     operation == Operation.WRITE && path.startsWith(Workload.ROOT.resolve("tree")));
-            await(() -> {
+            await("the failure shows", () -> {
                 try {
                     put(db, 10);
                 } catch (IOException e) {
@@ -313,7 +303,7 @@ class FailureOutsideLedgerTest {
             assertTrue(refused.getMessage().contains("tree"), refused::getMessage);
 
             files.clearFaults();
-            await(() -> {
+            await("the database recovers", () -> {
                 try {
                     put(db, 10);
                 } catch (IOException e) {
@@ -341,7 +331,7 @@ class FailureOutsideLedgerTest {
             assertThrows(
                     CorruptionException.class,
                     () -> db.engine().state().ledger().tree().leaf(1));
-            await(() -> !db.engine().state().ledger().tree().needsRepair());
+            await("a repaired tree", () -> !db.engine().state().ledger().tree().needsRepair());
             Workload.checkTree(db);
         }
     }
@@ -381,7 +371,7 @@ class FailureOutsideLedgerTest {
                 assertNull(db.engine().writeFailure(), "nobody has to open the database again");
                 checkAfterCrashes();
                 files.setUsableSpace(1 << 30);
-                await(() -> db.engine().upkeepProblem() == null);
+                await("no upkeep problem", () -> db.engine().upkeepProblem() == null);
                 put(db, 5);
                 check(db);
             }

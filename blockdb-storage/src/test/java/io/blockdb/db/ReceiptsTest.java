@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -162,10 +163,8 @@ class ReceiptsTest {
     }
 
     /** The engine rebuilds a damaged tree in the background, and refuses proofs meanwhile. */
-    private static void awaitMended(LedgerTree tree) throws InterruptedException {
-        while (tree.needsRepair()) {
-            Thread.sleep(1);
-        }
+    private static void awaitMended(LedgerTree tree) {
+        await("a repaired tree", () -> !tree.needsRepair());
     }
 
     @Test

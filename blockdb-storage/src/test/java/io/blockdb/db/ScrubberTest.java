@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -10,8 +11,6 @@ import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
 import java.util.Random;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,12 +46,12 @@ class ScrubberTest {
         try (BlockDb db =
                 BlockDb.open(Workload.ROOT, options(20L * 60 * 1_000_000).withScrubBytesPerSecond(1 << 20))) {
             write(db);
-            Scrub good = await(db, 1);
+            Scrub good = awaitRounds(db, 1);
             assertEquals(0, good.failures().size(), good::toString);
             assertNull(good.problem());
             disk.corrupt(Workload.ROOT.resolve("ledger/0000000001.seg"), 700, 1);
             // The current round may already have passed the place. The next round cannot have.
-            Scrub bad = await(db, db.stats().scrub().rounds() + 2);
+            Scrub bad = awaitRounds(db, db.stats().scrub().rounds() + 2);
             assertEquals(1, bad.failures().size(), bad::toString);
             assertEquals("ledger/0000000001.seg", bad.failures().get(0).file());
             assertTrue(bad.finishedAt() > good.finishedAt());
@@ -60,12 +59,8 @@ class ScrubberTest {
         disk.assertNoOpenFiles();
     }
 
-    private static Scrub await(BlockDb db, long rounds) throws Exception {
-        CountDownLatch never = new CountDownLatch(1);
-        while (db.stats().scrub().rounds() < rounds) {
-            assertTrue(!never.await(10, TimeUnit.MILLISECONDS));
-        }
-        return db.stats().scrub();
+    private static Scrub awaitRounds(BlockDb db, long rounds) {
+        return await(() -> db.stats().scrub(), scrub -> scrub.rounds() >= rounds);
     }
 
     @Test

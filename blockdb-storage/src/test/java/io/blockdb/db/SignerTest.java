@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -18,11 +19,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -115,12 +114,6 @@ class SignerTest {
         assertTrue(message.contains(part), message);
     }
 
-    private static void await(Callable<Boolean> condition) throws Exception {
-        while (!condition.call()) {
-            TimeUnit.MILLISECONDS.sleep(5);
-        }
-    }
-
     /** Rotates, and checks that the old key vouches for the new one, which then signs. */
     private VerifierKey rotate(Options options, VerifierKey old) throws Exception {
         try (BlockDb db = open(options)) {
@@ -163,7 +156,7 @@ class SignerTest {
             put(db);
         }
         try (BlockDb db = open(hourly)) {
-            await(() -> db.stats().signingProblem() != null);
+            await("a signing problem", () -> db.stats().signingProblem() != null);
             assertEquals(
                     "the signer service does not work: it is down", db.stats().signingProblem());
             put(db);
@@ -172,7 +165,9 @@ class SignerTest {
             assertRefused("it is down", db::replaceLostKey);
             assertRefused("it is down", db::addNodeKey);
             service.down = false;
-            await(() -> db.stats().signedBlocks() == db.stats().blocks());
+            await(
+                    "all blocks are signed",
+                    () -> db.stats().signedBlocks() == db.stats().blocks());
             assertNull(db.stats().signingProblem());
             assertEquals(1, db.keys().size());
         }
@@ -189,7 +184,7 @@ class SignerTest {
             int calls = service.calls.get();
             FutureTask<Checkpoint> asked = new FutureTask<>(db::checkpoint);
             new Thread(asked).start();
-            await(() -> service.calls.get() > calls);
+            await("a call of the signer", () -> service.calls.get() > calls);
             service.gate = new CompletableFuture<>();
 
             List<FutureTask<Checkpoint>> more = Stream.generate(() -> new FutureTask<>(db::checkpoint))
@@ -197,7 +192,9 @@ class SignerTest {
                     .toList();
             more.forEach(request -> new Thread(request).start());
             try {
-                await(() -> more.stream().filter(FutureTask::isDone).count() == 6);
+                await(
+                        "six calls end",
+                        () -> more.stream().filter(FutureTask::isDone).count() == 6);
                 assertRefused("is slow, and other requests wait", db::checkpoint);
                 put(db);
                 assertEquals(first, db.newestCheckpoint());
@@ -205,7 +202,7 @@ class SignerTest {
             } finally {
                 hanging.complete(false);
             }
-            await(() -> asked.isDone() && more.stream().allMatch(FutureTask::isDone));
+            await("all calls end", () -> asked.isDone() && more.stream().allMatch(FutureTask::isDone));
 
             // The signer hangs again, but nobody waits for it.
             assertRefused("it is down", db::checkpoint);
@@ -228,7 +225,9 @@ class SignerTest {
                     requests.add(new FutureTask<>(db::checkpoint));
                     Thread thread = new Thread(requests.get(i));
                     thread.start();
-                    await(() -> thread.getState().name().endsWith("WAITING") && service.calls.get() > calls);
+                    await(
+                            "the thread waits for the signer",
+                            () -> thread.getState().name().endsWith("WAITING") && service.calls.get() > calls);
                 }
             } finally {
                 service.gate.complete(true);
@@ -300,14 +299,14 @@ class SignerTest {
             assertRefused("it is down", db::rotateKey);
             service.checkpointsLeft.set(1);
             service.down = false;
-            await(() -> db.stats().signingProblem() == null);
+            await("no signing problem", () -> db.stats().signingProblem() == null);
 
             KeyRotation rotation = db.rotateKey();
 
             assertTrue(service.down, "the new key has signed nothing yet");
             assertTrue(Checkpoint.parse(rotation.handover().checkpoint()).isSignedBy(old));
             service.down = false;
-            await(() -> db.stats().signingProblem() == null);
+            await("no signing problem", () -> db.stats().signingProblem() == null);
             assertTrue(db.checkpoint().isSignedBy(rotation.key()));
             assertEquals(2, db.keys().size());
         }

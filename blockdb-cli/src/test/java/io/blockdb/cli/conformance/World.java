@@ -1,5 +1,6 @@
 package io.blockdb.cli.conformance;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -35,8 +36,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -148,7 +147,7 @@ final class World implements AutoCloseable {
         truth = start("a", member("a", Map.of()));
         asked = start("b", member("b", Map.of("cluster.join", "127.0.0.1:" + truth.port())));
         // A new member signs from the next block on. A new table adds a block to every shard.
-        await(() -> {
+        await("cosigned checkpoints", () -> {
             truth.post("tables", Map.of("name", "t" + System.nanoTime(), "policy", "versioned"));
             return asked.get("ledger/checkpoints?cosigned=true").toString().split("—", -1).length > 4;
         });
@@ -190,12 +189,6 @@ final class World implements AutoCloseable {
             assertEquals(0, printed.exit(), printed.err());
         }
         return start(name, Map.of());
-    }
-
-    private static void await(Callable<Boolean> condition) throws Exception {
-        while (!condition.call()) {
-            TimeUnit.MILLISECONDS.sleep(100);
-        }
     }
 
     // ---- The writes
@@ -283,7 +276,9 @@ final class World implements AutoCloseable {
     }
 
     private void remember() throws Exception {
-        await(() -> truth.get("get/acme%2F5?table=" + ACCOUNTS).has("error"));
+        await(
+                "the value has expired",
+                () -> truth.get("get/acme%2F5?table=" + ACCOUNTS).has("error"));
         floor = newest();
         for (JsonNode ledger : truth.get("ledger/checkpoints?cosigned=true").get("checkpoints")) {
             ledger.get("vkeys").forEach(key -> keys.add(key.asText()));

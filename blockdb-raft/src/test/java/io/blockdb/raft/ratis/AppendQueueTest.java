@@ -1,7 +1,7 @@
 package io.blockdb.raft.ratis;
 
-import static io.blockdb.raft.ratis.PatchedGroup.await;
 import static io.blockdb.raft.ratis.PatchedGroup.disk;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;

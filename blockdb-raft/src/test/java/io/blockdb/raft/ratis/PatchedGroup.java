@@ -1,5 +1,7 @@
 package io.blockdb.raft.ratis;
 
+import static io.blockdb.testing.Await.await;
+
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.log.GroupIds;
@@ -14,8 +16,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -170,16 +170,6 @@ final class PatchedGroup implements AutoCloseable {
                     .setClientId(ClientId.randomId().toByteString());
         }
         return request.build();
-    }
-
-    /** The test's own time limit ends this. */
-    static void await(String what, BooleanSupplier condition) {
-        while (!condition.getAsBoolean()) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
-            if (Thread.interrupted()) {
-                throw new AssertionError("not in time: " + what);
-            }
-        }
     }
 
     @Override

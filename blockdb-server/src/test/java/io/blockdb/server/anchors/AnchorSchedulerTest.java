@@ -1,6 +1,6 @@
 package io.blockdb.server.anchors;
 
-import static io.blockdb.server.http.ShardedServers.await;
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,5 +1,7 @@
 package io.blockdb.server.config;
 
+import static io.blockdb.testing.Await.await;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockdb.server.http.RunningServer;
@@ -88,7 +90,7 @@ class ServerReferenceTest {
     /** @param awaited the series that appears last */
     private static GeneratedText metricsOf(RunningServer server, String awaited, Predicate<String> wanted)
             throws Exception {
-        ShardedServers.await(awaited, () -> server.get("/metrics").body().contains(awaited));
+        await(awaited, () -> server.get("/metrics").body().contains(awaited));
         GeneratedText table = new GeneratedText().table("name", "type", "labels", "meaning");
         for (Matcher family = FAMILY.matcher(server.get("/metrics").body()); family.find(); ) {
             if (wanted.test(family.group(1))) {

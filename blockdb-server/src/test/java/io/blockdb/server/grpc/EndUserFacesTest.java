@@ -1,6 +1,7 @@
 package io.blockdb.server.grpc;
 
 import static io.blockdb.server.grpc.GrpcClient.bytes;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -62,7 +63,7 @@ class EndUserFacesTest {
             settings.put("redis.port", Integer.toString(redisPort));
             cluster.growTo(2, as("admin"));
             server = cluster.member(1);
-            ShardedServers.await(
+            await(
                     "the new member has its keys",
                     () -> server.get("/api/v1/ledger/checkpoints", as("admin")).status() == 200);
             return cluster;

@@ -9,7 +9,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnknownFieldSet;
-import io.blockdb.server.http.ShardedServers;
 import io.blockdb.v1.BatchRequest;
 import io.blockdb.v1.GetRequest;
 import io.blockdb.v1.Operation;
@@ -30,7 +29,6 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -116,10 +114,6 @@ public final class GrpcClient implements AutoCloseable {
             batch.addOperations(operation(table, "k%05d".formatted(i), value));
         }
         return batch;
-    }
-
-    static void await(String what, Callable<Boolean> condition) throws Exception {
-        ShardedServers.await(what, condition);
     }
 
     /** Checks the status of a call that fails, and returns its details. */

@@ -1,10 +1,10 @@
 package io.blockdb.server.grpc;
 
-import static io.blockdb.server.grpc.GrpcClient.await;
 import static io.blockdb.server.grpc.GrpcClient.batch;
 import static io.blockdb.server.grpc.GrpcClient.get;
 import static io.blockdb.server.grpc.GrpcClient.put;
 import static io.blockdb.server.grpc.GrpcClient.refusal;
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;

@@ -1,9 +1,9 @@
 package io.blockdb.server.grpc;
 
-import static io.blockdb.server.grpc.GrpcClient.await;
 import static io.blockdb.server.grpc.GrpcClient.get;
 import static io.blockdb.server.grpc.GrpcClient.put;
 import static io.blockdb.server.grpc.GrpcClient.refusal;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

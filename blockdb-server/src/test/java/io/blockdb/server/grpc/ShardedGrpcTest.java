@@ -1,5 +1,6 @@
 package io.blockdb.server.grpc;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -52,7 +53,7 @@ final class ShardedGrpcTest extends GrpcContract {
     /** Waits, because leaders move while the cluster grows. */
     @Test
     void allMembersButTheLeaderNameIt() throws Exception {
-        GrpcClient.await("the members to name one leader", () -> {
+        await("the members to name one leader", () -> {
             List<String> named = new ArrayList<>();
             for (int member = 0; member < members; member++) {
                 try (GrpcClient own = new GrpcClient(cluster.member(member).port())) {

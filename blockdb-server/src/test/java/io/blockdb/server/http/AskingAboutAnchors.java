@@ -1,5 +1,7 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
+
 import io.blockdb.server.anchors.Hook;
 import java.nio.file.Path;
 import java.util.Map;
@@ -9,7 +11,7 @@ record AskingAboutAnchors(Asking asking) {
     void everything(Path directory) throws Exception {
         try (Hook hook = new Hook();
                 RunningServer server = new RunningServer(directory, Map.of("anchors.webhook", hook.url()))) {
-            ShardedServers.await(
+            await(
                     "the anchor",
                     () -> server.get("/api/v1/ledger/anchors").body().contains("webhook"));
             asking.of(server.port(), null);

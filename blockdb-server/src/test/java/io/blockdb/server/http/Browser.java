@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.testing.Await;
 import io.blockdb.testing.Program;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -162,13 +164,12 @@ final class Browser implements AutoCloseable {
 
     /** Waits until an expression is true. */
     void await(String expression) throws Exception {
-        long begun = System.nanoTime();
-        while (!Boolean.TRUE.equals(evaluate(expression))) {
-            if (System.nanoTime() - begun > TIMEOUT_SECONDS * 1_000_000_000L) {
-                throw new AssertionError("this did not become true: " + expression + "\n"
-                        + evaluate("document.body.innerText") + "\n" + complaints());
-            }
-            Thread.sleep(20);
+        try {
+            Await.await(
+                    expression, Duration.ofSeconds(TIMEOUT_SECONDS), () -> Boolean.TRUE.equals(evaluate(expression)));
+        } catch (AssertionError e) {
+            throw new AssertionError(
+                    e.getMessage() + "\n" + evaluate("document.body.innerText") + "\n" + complaints(), e);
         }
     }
 

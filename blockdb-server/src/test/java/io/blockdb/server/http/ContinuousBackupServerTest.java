@@ -1,6 +1,6 @@
 package io.blockdb.server.http;
 
-import static io.blockdb.server.http.ShardedServers.await;
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

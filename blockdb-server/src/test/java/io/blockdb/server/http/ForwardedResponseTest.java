@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -76,7 +77,7 @@ final class ForwardedResponseTest {
     void stop() throws Exception {
         try {
             assertEquals(0, memory.taken());
-            ShardedServers.await(
+            await(
                     "all connections are closed",
                     () -> holder.getConnectedEndPoints().isEmpty());
         } finally {
@@ -120,8 +121,7 @@ final class ForwardedResponseTest {
             assertTrue(connection.getIdleTimeout() > 0);
             connection.setIdleTimeout(1);
         }
-        ShardedServers.await(
-                "the rest is dropped", () -> holder.getConnectedEndPoints().isEmpty());
+        await("the rest is dropped", () -> holder.getConnectedEndPoints().isEmpty());
         assertThrows(OutcomeUnknownException.class, () -> holder.more(restOf(first)));
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,7 +21,6 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -58,13 +58,8 @@ class HealthTest {
         return server.post("/api/v1/put", "{\"key\":\"" + key + "\",\"value\":\"1\"}");
     }
 
-    private void awaitStatus(int status, String path) throws IOException {
-        long begin = System.nanoTime();
-        for (Answer answer; (answer = server.get(path)).status() != status; ) {
-            Answer last = answer;
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, () -> "still " + last);
-            LockSupport.parkNanos(1_000_000);
-        }
+    private void awaitStatus(int status, String path) {
+        await(() -> server.get(path), answer -> answer.status() == status);
     }
 
     @Test
@@ -230,13 +225,8 @@ class HealthTest {
         assertEquals(200, server.get("/health/ready").status(), "reads and writes go on");
     }
 
-    private void awaitBody(String path, Predicate<String> expected) throws IOException {
-        long begin = System.nanoTime();
-        for (Answer answer; !expected.test((answer = server.get(path)).body()); ) {
-            Answer last = answer;
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, () -> "still " + last);
-            LockSupport.parkNanos(1_000_000);
-        }
+    private void awaitBody(String path, Predicate<String> expected) {
+        await(() -> server.get(path).body(), expected);
     }
 
     /** The writable space ends where writes are refused, including the server's watermark. */

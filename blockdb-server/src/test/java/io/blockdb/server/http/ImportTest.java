@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -223,7 +224,7 @@ class ImportTest {
         String failing = IntStream.range(0, 100)
                 .mapToObj(i -> i + "," + "x".repeat(100) + "\n")
                 .collect(Collectors.joining());
-        ShardedServers.await("earlier requests have ended", () -> server.memory.taken() == 0);
+        await("earlier requests have ended", () -> server.memory.taken() == 0);
         try (MemoryBudget.Account others = server.memory.forRequest();
                 TrialServer.Hold hold = server.holdNext(LocalStore.class)) {
             FutureTask<Answer> answer = new FutureTask<>(() ->

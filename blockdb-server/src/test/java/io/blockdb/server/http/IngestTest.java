@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -203,7 +204,7 @@ class IngestTest {
     void noAnswerSaysLaterAfterAWrite() throws Exception {
         String bad = "x".repeat(1000);
         assertCounts("refused 1", keeping(bad));
-        ShardedServers.await("earlier requests have ended", () -> server.memory.taken() == 0);
+        await("earlier requests have ended", () -> server.memory.taken() == 0);
         try (MemoryBudget.Account others = server.memory.forRequest()) {
             others.take(server.memory.max(), "other requests");
             assertRefused(429, "later", () -> keeping(bad + "\nworse"));

@@ -1,6 +1,6 @@
 package io.blockdb.server.http;
 
-import static io.blockdb.server.http.ShardedServers.await;
+import static io.blockdb.testing.Await.await;
 
 import io.blockdb.access.Grant;
 import io.blockdb.access.Role;

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,12 +9,12 @@ import io.blockdb.server.http.RunningServer.Answer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -29,8 +30,6 @@ class MetricsTest {
     private static final Pattern ROW = Pattern.compile("\\| `([a-z0-9_]+)` \\| ([a-z]+) \\| ([^|]*) \\| .* \\|");
     private static final Pattern NAME = Pattern.compile("\\b((?:blockdb|jvm|process|system)_[a-z0-9_]+)\\b");
     private static final Pattern LABEL = Pattern.compile("([a-z_]+)=\"");
-
-    private static final long PATIENCE_NANOS = 60_000_000_000L;
 
     @TempDir
     private Path temp;
@@ -78,16 +77,12 @@ class MetricsTest {
     }
 
     /** A request is counted after its response is sent, so the client may see the response first. */
-    private String awaitScrape(String... parts) throws IOException {
-        long begin = System.nanoTime();
-        for (; ; ) {
-            String scrape = server.get("/metrics").body();
-            if (Arrays.stream(parts).allMatch(scrape::contains)) {
-                return scrape;
-            }
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, () -> "without " + Arrays.toString(parts) + scrape);
-            LockSupport.parkNanos(1_000_000);
-        }
+    private String awaitScrape(String... parts) {
+        return await(
+                Arrays.toString(parts),
+                Duration.ofMinutes(1),
+                () -> server.get("/metrics").body(),
+                scrape -> Arrays.stream(parts).allMatch(scrape::contains));
     }
 
     private static Map<String, String> types(String scrape) {

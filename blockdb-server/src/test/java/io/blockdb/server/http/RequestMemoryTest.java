@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -41,7 +42,7 @@ class RequestMemoryTest {
 
             try (MemoryBudget.Account others = server.memory.forRequest()) {
                 // The first put may give its memory back a moment after its answer.
-                ShardedServers.await("only the transaction takes memory", () -> server.memory.taken() < LONG.length());
+                await("only the transaction takes memory", () -> server.memory.taken() < LONG.length());
                 assertTrue(others.tryTake(server.memory.max() - server.memory.taken()));
 
                 assertEquals(
@@ -60,7 +61,7 @@ class RequestMemoryTest {
             assertEquals(
                     200, http.post(transaction + "/get", "{\"key\":\"long\"}").status());
             assertEquals(200, http.post(transaction + "/rollback", "").status());
-            ShardedServers.await("all memory is given back", () -> server.memory.taken() == 0);
+            await("all memory is given back", () -> server.memory.taken() == 0);
         }
     }
 
@@ -76,7 +77,7 @@ class RequestMemoryTest {
             others.take(server.memory.max() - 4L * LONG.length(), "others");
             RunningServer http = RunningServer.at(server.port());
             assertEquals(200, http.get("/letters/store").status());
-            ShardedServers.await("its memory is given back", () -> server.memory.taken() == others.held());
+            await("its memory is given back", () -> server.memory.taken() == others.held());
             assertEquals(429, http.get("/zeros/store").status());
         }
     }
@@ -107,9 +108,9 @@ class RequestMemoryTest {
             String head = "POST /api/v1/ingest/events?key=id HTTP/1.1\r\nHost: test\r\nConnection: close\r\n";
             try (Socket slow = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
                 slow.getOutputStream().write((head + "Content-Length: 11000000\r\n\r\n" + LONG).getBytes(UTF_8));
-                ShardedServers.await("the part is counted", () -> server.memory.taken() == 4L * LONG.length());
+                await("the part is counted", () -> server.memory.taken() == 4L * LONG.length());
             }
-            ShardedServers.await("the part is given back", () -> server.memory.taken() == 0);
+            await("the part is given back", () -> server.memory.taken() == 0);
 
             try (MemoryBudget.Account others = server.memory.forRequest()) {
                 others.take(server.memory.max(), "others");
@@ -130,7 +131,7 @@ class RequestMemoryTest {
             assertEquals(413, http.get(find + "fields=a,a.a,a.a.a").status());
             assertEquals(200, http.get("/healthcare/key/k").status());
 
-            ShardedServers.await("all memory is given back", () -> server.memory.taken() == 0);
+            await("all memory is given back", () -> server.memory.taken() == 0);
             try (MemoryBudget.Account others = server.memory.forRequest()) {
                 others.take(server.memory.max(), "others");
                 assertEquals("2", http.get(find + "sum=n").field("sum(n)"));

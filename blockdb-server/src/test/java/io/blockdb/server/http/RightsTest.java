@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -296,8 +297,7 @@ class RightsTest {
                             "/api/v1/put",
                             put,
                             "Authorization: Bearer " + issued.text().reveal()));
-            ShardedServers.await(
-                    "the write waits", () -> db.transactions().counts().lockWaits() > waits);
+            await("the write waits", () -> db.transactions().counts().lockWaits() > waits);
             switch (change) {
                 case "remove" -> db.principals().remove(writer.id(), "");
                 case "revoke token" ->

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -197,7 +198,7 @@ class ShardProofsTest {
                     .orElseThrow());
             // A new member signs from the next block on. A new table adds a block to every shard.
             AtomicInteger tables = new AtomicInteger();
-            ShardedServers.await("all members sign", () -> {
+            await("all members sign", () -> {
                 lacking.post(
                         "/api/v1/tables", "{\"name\":\"t" + tables.incrementAndGet() + "\",\"policy\":\"versioned\"}");
                 return lacking.get(CHECKPOINTS + "?cosigned=true").body().split("—", -1).length > 4 + 3;

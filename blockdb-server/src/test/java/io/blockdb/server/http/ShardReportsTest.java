@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -112,8 +113,7 @@ class ShardReportsTest {
                     .findFirst()
                     .orElseThrow();
             RunningServer server = cluster.member(number);
-            ShardedServers.await(
-                    "nothing moves", () -> server.get("/cluster/balance").body().contains("\"moves\":[]"));
+            await("nothing moves", () -> server.get("/cluster/balance").body().contains("\"moves\":[]"));
             List<String> erased = column(server.get("/api/v1/erasures"), "erasures", "key");
             // The list also has the copies that the batch has prepared.
             assertEquals(keys, erased.stream().filter(keys::contains).toList());
@@ -132,7 +132,7 @@ class ShardReportsTest {
 
     /** Each shard has its duties, also the one that another member holds. */
     private static void duties(RunningServer server, String member) throws Exception {
-        ShardedServers.await("all shards report their duties", () -> {
+        await("all shards report their duties", () -> {
             Answer health = server.get("/health");
             List<String> shards = column(health, "duties", "shard");
             List<String> members = column(health, "duties", "node_id");
@@ -163,7 +163,7 @@ class ShardReportsTest {
     }
 
     private static void totals(RunningServer server) throws Exception {
-        ShardedServers.await("all reports count the same entries", () -> {
+        await("all reports count the same entries", () -> {
             String entries = server.get("/api/v1/tables").field("entries");
             Answer stats = server.get("/stats");
             return entries.equals(stats.field("entries"))
@@ -196,7 +196,7 @@ class ShardReportsTest {
     }
 
     private static void alone(RunningServer server) throws Exception {
-        ShardedServers.await(
+        await(
                 "no shard has a leader",
                 () -> column(server.get("/cluster/status"), "shards", "leader").equals(List.of("", "", "")));
         assertContains(

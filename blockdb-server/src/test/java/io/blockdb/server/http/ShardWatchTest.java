@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -39,7 +40,7 @@ class ShardWatchTest {
             keys.put(cluster.layout().ledger(shard).toString(), key);
             puts.add("{\"type\":\"put\",\"key\":\"" + key + "\",\"value\":\"v\"}");
         }
-        ShardedServers.await(
+        await(
                 "the batch is written",
                 () -> cluster.member(0)
                                 .post("/api/v1/batch", "{\"operations\":" + puts + "}")

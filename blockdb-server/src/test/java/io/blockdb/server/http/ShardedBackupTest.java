@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -59,7 +60,7 @@ class ShardedBackupTest {
             pairs.forEach(pair -> running.add(clients.submit(() -> keepMoving(cluster.member(0), pair))));
             for (int round = 0; round < 2; round++) {
                 int wanted = transfers.get() + 10;
-                ShardedServers.await("money moves", () -> transfers.get() >= wanted);
+                await("money moves", () -> transfers.get() >= wanted);
                 acknowledged = transfers.get();
                 String answer = backup(lacking).body();
                 assertTrue(

@@ -1,7 +1,7 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.proof.ShardLayout;
@@ -14,13 +14,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** Members of a cluster with shards, in this process and on loopback ports. The first one starts as a cluster of one. */
 public final class ShardedServers implements AutoCloseable {
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(3);
 
     private final Path root;
     private final int shards;
@@ -84,14 +81,6 @@ public final class ShardedServers implements AutoCloseable {
                 .filter(key -> ShardLayout.shardOf(TableName.of(table), key.getBytes(UTF_8), shards) == shard)
                 .findFirst()
                 .orElseThrow();
-    }
-
-    public static void await(String what, Callable<Boolean> condition) throws Exception {
-        long begin = System.nanoTime();
-        while (!condition.call()) {
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, what);
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
     }
 
     private void start(Map<String, String> more) throws IOException {

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -213,7 +214,7 @@ final class ShardsTest {
         create("people");
         expect(201, without(2).post("/api/v1/batch", batch("people", "secret")));
         String body = JsonTree.text(Map.of("table", "people", "key", key("people", 2), "reason", "asked"));
-        ShardedServers.await(
+        await(
                 "it is erased",
                 () -> expect(200, without(2).post("/api/v1/erase", body))
                         .field("erased_everywhere")

@@ -1,5 +1,6 @@
 package io.blockdb.server.node;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -28,6 +29,7 @@ import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
@@ -118,12 +120,8 @@ class EmbeddedNodeTest {
         }
     }
 
-    private void await(State state) {
-        long begin = System.nanoTime();
-        while (node.status().state() != state) {
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, () -> "still " + node.status());
-            LockSupport.parkNanos(1_000_000);
-        }
+    private void awaitState(State state) {
+        await(state.name(), Duration.ofMinutes(1), node::status, status -> status.state() == state);
     }
 
     @Test
@@ -141,7 +139,7 @@ class EmbeddedNodeTest {
 
         Thread closer = new Thread(() -> assertDoesNotThrow(node::close));
         closer.start();
-        await(State.STOPPED);
+        awaitState(State.STOPPED);
         disk.goOn();
 
         assertThrows(OpeningCancelledException.class, node::awaitOpen);
@@ -163,7 +161,7 @@ class EmbeddedNodeTest {
         assertThrows(ReadOnlyException.class, () -> put("c"));
         assertThere("a");
         disk.heal();
-        await(State.SERVING);
+        awaitState(State.SERVING);
         assertEquals("", node.status().cause());
         assertEquals(ledger, node.ledgerId());
         assertThere("a");
@@ -181,7 +179,7 @@ class EmbeddedNodeTest {
             disk.failOnce((operation, file) -> operation == Operation.WRITE && file.endsWith(".seg"));
             String key = "b" + i;
             assertThrows(OutcomeUnknownException.class, () -> put(key));
-            await(State.SERVING);
+            awaitState(State.SERVING);
             put(key);
         }
         for (int i = 0; i < 3; i++) {
@@ -239,12 +237,8 @@ class EmbeddedNodeTest {
                 .collect(Collectors.joining("; "));
     }
 
-    private void awaitDuties() throws IOException {
-        long begin = System.nanoTime();
-        for (String problems; !(problems = dutyProblems()).isEmpty(); ) {
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, "still " + problems);
-            LockSupport.parkNanos(1_000_000);
-        }
+    private void awaitDuties() {
+        await("duties without problems", Duration.ofMinutes(1), this::dutyProblems, String::isEmpty);
     }
 
     @Test
@@ -260,7 +254,7 @@ class EmbeddedNodeTest {
         }
         assertEquals(opened, node.openings());
         disk.heal();
-        await(State.SERVING);
+        awaitState(State.SERVING);
     }
 
     @Test
@@ -273,18 +267,18 @@ class EmbeddedNodeTest {
         awaitText("cannot be opened for writing");
         assertThere("a");
         assertInstanceOf(ReadOnlyException.class, refusal("c"));
-        await(State.READ_ONLY);
+        awaitState(State.READ_ONLY);
         disk.heal();
-        await(State.SERVING);
+        awaitState(State.SERVING);
         put("c");
     }
 
     private void awaitText(String text) {
-        long begin = System.nanoTime();
-        while (!node.status().cause().contains(text)) {
-            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, () -> "still " + node.status());
-            LockSupport.parkNanos(1_000_000);
-        }
+        await(
+                text,
+                Duration.ofMinutes(1),
+                node::status,
+                status -> status.cause().contains(text));
     }
 
     @Test
@@ -346,7 +340,7 @@ class EmbeddedNodeTest {
         node.awaitOpen();
         put("a");
         disk.setUsable(99 << 20);
-        await(State.DISK_FULL);
+        awaitState(State.DISK_FULL);
         DiskFullException full = assertThrows(DiskFullException.class, () -> put("b"));
         assertTrue(
                 String.valueOf(full.getMessage()).contains("writes are refused below 104,857,600"), full::getMessage);
@@ -356,7 +350,7 @@ class EmbeddedNodeTest {
         assertTrue(node.status().readable());
         assertThere("a");
         disk.setUsable(101 << 20);
-        await(State.SERVING);
+        awaitState(State.SERVING);
         put("b");
         assertEquals(1, node.openings());
     }
@@ -366,7 +360,7 @@ class EmbeddedNodeTest {
         open();
         put("a");
         disk.setUsable(Options.defaults().diskReserve());
-        await(State.DISK_FULL);
+        awaitState(State.DISK_FULL);
         CompletionException refused = assertThrows(CompletionException.class, () -> {
             for (int i = 0; i < 20; i++) {
                 node.store()
@@ -376,7 +370,7 @@ class EmbeddedNodeTest {
         });
         assertInstanceOf(DiskFullException.class, refused.getCause());
         disk.setUsable(-1);
-        await(State.SERVING);
+        awaitState(State.SERVING);
         put("b");
     }
 

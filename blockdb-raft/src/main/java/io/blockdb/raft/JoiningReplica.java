@@ -8,7 +8,9 @@ import io.blockdb.raft.membership.GroupJoiner;
 import io.blockdb.raft.signing.DivergenceDetector;
 import io.blockdb.raft.signing.MemberKeys;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 
 /** What a replica does at each step of its way into a group. */
@@ -38,7 +40,9 @@ record JoiningReplica(
     @Override
     public void copied(MemberInfo member) throws IOException {
         replica.host().settings.check(replica.openDatabase().shard().layout());
-        keys.dropKeysOfOthers(member.names(), replica.host().config.nodeId());
+        Set<String> names = new HashSet<>(member.names()); // An older release tells no details.
+        member.details().voters().forEach(each -> names.add(each.nodeId()));
+        keys.dropKeysOfOthers(names, replica.host().config.nodeId());
     }
 
     @Override

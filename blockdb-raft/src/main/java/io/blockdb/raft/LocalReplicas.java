@@ -228,7 +228,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
                 member.canLead(),
                 member.canSign(),
                 member.group().term(),
-                member.group().peers().stream().map(Voter::of).toList(),
+                member.group().members().all().stream().map(Voter::of).toList(),
                 head == null ? 0 : head.blocks(),
                 head == null ? "" : head.lastHash().toString(),
                 open);

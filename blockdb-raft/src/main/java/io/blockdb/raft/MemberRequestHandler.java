@@ -93,7 +93,7 @@ final class MemberRequestHandler implements MemberService.Handler {
                 member.problem(),
                 member.canLead(),
                 member.canSign(),
-                member.group().peers().stream().map(Voter::of).toList(),
+                member.group().members().all().stream().map(Voter::of).toList(),
                 point == null ? -1 : point.index(),
                 point == null ? 0 : point.blocks(),
                 head == null ? 0 : head.entries(),
@@ -166,7 +166,12 @@ final class MemberRequestHandler implements MemberService.Handler {
     }
 
     @Override
-    public void invite(String raftAddress) {
+    public boolean replace(MembershipChange change) throws IOException {
+        return membership.replace(change);
+    }
+
+    @Override
+    public void invite(String raftAddress) throws IOException {
         member.joiner().invite(raftAddress);
     }
 

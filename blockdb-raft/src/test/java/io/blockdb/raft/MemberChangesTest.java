@@ -90,10 +90,7 @@ class MemberChangesTest {
             members.awaitSettled();
             members.makeLeader("a");
 
-            a.group()
-                    .setPeers(
-                            List.copyOf(a.group().peers()),
-                            List.of(members.division("a").getPeer()));
+            a.group().setMembers(a.group().members(), a.group().members().without("b"));
 
             await("b knows", () -> b.waitingFor().contains("was removed"));
             a.add("b", members.address("b"));

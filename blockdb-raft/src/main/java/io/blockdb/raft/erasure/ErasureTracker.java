@@ -107,7 +107,7 @@ public final class ErasureTracker {
         StatusRequest asked = new StatusRequest(sequence, erased == null ? -1 : erased.index());
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         List<CompletableFuture<MemberErasure>> answers = new ArrayList<>();
-        for (RaftPeer peer : group.peers()) {
+        for (RaftPeer peer : group.members().all()) {
             answers.add(CompletableFuture.supplyAsync(() -> await(peer, asked, end), workers));
         }
         return answers.stream().map(CompletableFuture::join).toList();

@@ -69,7 +69,7 @@ public record MemberInfo(
      * @param problem why it does not serve or is not up to date; empty if it is well
      * @param canLead whether it would keep the lead if it got it
      * @param canSign whether it has a key that verifiers can follow
-     * @param voters the members of its group
+     * @param voters the members of its group, also those that are being replaced
      * @param appliedIndex how far it has applied the log; -1 if it has not
      * @param appliedBlocks how many blocks it had then
      * @param entries how many entries its ledger has
@@ -118,7 +118,7 @@ public record MemberInfo(
         return List.of(members.split(" ", -1)).contains(peerId);
     }
 
-    /** The names of the members of its group. */
+    /** The names of the voters of its group. */
     public List<String> names() {
         return Stream.of(members.split(" ", -1))
                 .filter(id -> !id.isEmpty())

@@ -61,6 +61,7 @@ public final class MemberService {
     private static final MethodDescriptor<byte[], byte[]> LOG_STATE =
             Rpc.method(Rpc.MEMBER, "LogState", MethodType.BIDI_STREAMING);
     private static final MethodDescriptor<byte[], byte[]> CHANGE = Rpc.method(Rpc.MEMBER, "Change", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> REPLACE = Rpc.method(Rpc.MEMBER, "Replace", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> INVITE = Rpc.method(Rpc.MEMBER, "Invite", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> DISMISS = Rpc.method(Rpc.MEMBER, "Dismiss", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> STATE = Rpc.method(Rpc.MEMBER, "State", MethodType.UNARY);
@@ -111,6 +112,9 @@ public final class MemberService {
 
         /** Adds or removes a member, if this member leads; returns when the change is committed. */
         void change(MembershipChange change) throws IOException;
+
+        /** As {@link #change}, for a server that replaces the member of its name. Returns false if that member was removed. */
+        boolean replace(MembershipChange change) throws IOException;
 
         /** Has this server join the cluster of the member with a Raft address; returns at once. */
         void invite(String raftAddress) throws IOException;
@@ -196,6 +200,9 @@ public final class MemberService {
                     handler.change(MembershipChange.decode(request));
                     return NOTHING;
                 }))
+                .addMethod(
+                        REPLACE,
+                        unary(workers, request -> number(handler.replace(MembershipChange.decode(request)) ? 1 : 0)))
                 .addMethod(INVITE, unary(workers, request -> {
                     handler.invite(new String(request, UTF_8));
                     return NOTHING;
@@ -342,6 +349,19 @@ public final class MemberService {
 
     public static void change(Channel leader, MembershipChange change, long timeoutMillis) throws IOException {
         call(leader, CHANGE, change.encode(), timeoutMillis);
+    }
+
+    /** As {@link Handler#replace}. A leader of an older release adds the server in any case. */
+    public static boolean replace(Channel leader, MembershipChange change, long timeoutMillis) throws IOException {
+        try {
+            return number(call(leader, REPLACE, change.encode(), timeoutMillis)) != 0;
+        } catch (IOException e) {
+            if (Status.fromThrowable(e).getCode() != Status.Code.UNIMPLEMENTED) {
+                throw e;
+            }
+            change(leader, change, timeoutMillis);
+            return true;
+        }
     }
 
     public static void invite(Channel server, String memberAddress, long timeoutMillis) throws IOException {

@@ -43,6 +43,12 @@ public record MemberStatus(
     /** The problem of a member that cannot be reached. */
     public static final String SILENT = "it does not answer. Start it, check its network, or remove it if it is lost";
 
+    /** The problem of a vacancy. */
+    static String beingReplaced(RaftPeer vacancy) {
+        return "it is being replaced, and does not vote until its new server at " + vacancy.getAddress()
+                + " has joined. If that lasts, start that server, check its network, or remove the member";
+    }
+
     static MemberStatus neverContacted(RaftPeer peer, boolean holdsErased, String problem) {
         return new MemberStatus(
                 Voter.nameOf(peer.getId()),

@@ -213,13 +213,18 @@ public final class PeerDirectory {
         MemberInfo own = self.get();
         List<MemberStatus> members = new ArrayList<>();
         members.add(status(own, new CachedInfo(own, System.nanoTime(), 0), "", true));
-        for (RaftPeer peer : group.others()) {
+        GroupMembers listed = group.members();
+        for (RaftPeer peer : listed.all()) {
+            if (group.isSelf(peer)) {
+                continue;
+            }
             CachedInfo last = answers.get(peer.getId());
             if (last != null) {
                 boolean reachable = answered.stream().anyMatch(info -> info.is(peer.getId()));
                 members.add(status(own, last, reachable ? "" : whySilent(peer), false));
             } else if (!Voter.nameOf(peer.getId()).equals(own.nodeId())) {
-                members.add(MemberStatus.neverContacted(peer, own.erasedBlocks() > 0, whySilent(peer)));
+                String problem = listed.vacancies().contains(peer) ? MemberStatus.beingReplaced(peer) : whySilent(peer);
+                members.add(MemberStatus.neverContacted(peer, own.erasedBlocks() > 0, problem));
             }
         }
         newest = List.copyOf(members);
@@ -256,7 +261,7 @@ public final class PeerDirectory {
 
     /** Name of the member with a Raft address, empty if there is none. */
     public String nodeAt(String raftAddress) {
-        for (RaftPeer peer : group.peers()) {
+        for (RaftPeer peer : group.members().all()) {
             if (peer.getAddress().equals(raftAddress)) {
                 return Voter.nameOf(peer.getId());
             }

@@ -156,6 +156,7 @@ public final class ReplicationGroup {
         return leader == null ? "" : Voter.nameOf(leader);
     }
 
+    /** The members that vote. */
     public Collection<RaftPeer> peers() {
         RaftServer.Division division = division();
         if (division != null) {
@@ -176,7 +177,7 @@ public final class ReplicationGroup {
         return peers().stream().anyMatch(this::isSelf);
     }
 
-    /** All members but this process. */
+    /** All voters but this process. */
     public List<RaftPeer> others() {
         return peers().stream().filter(peer -> !isSelf(peer)).toList();
     }
@@ -186,11 +187,22 @@ public final class ReplicationGroup {
         return leads() ? others() : List.of();
     }
 
-    public Set<String> names() {
-        return peers().stream().map(peer -> Voter.nameOf(peer.getId())).collect(Collectors.toSet());
+    /** As {@link #peers}, with the members that are being replaced. */
+    public GroupMembers members() {
+        return GroupMembers.decode(peers());
     }
 
-    /** The member of a name, or null. */
+    /** As {@link #others}, with the members that are being replaced. */
+    public List<RaftPeer> otherMembers() {
+        return members().all().stream().filter(member -> !isSelf(member)).toList();
+    }
+
+    /** The names of all {@link #members}. */
+    public Set<String> names() {
+        return members().all().stream().map(peer -> Voter.nameOf(peer.getId())).collect(Collectors.toSet());
+    }
+
+    /** The voter of a name, or null. */
     public @Nullable RaftPeer find(String nodeId) {
         return peers().stream()
                 .filter(peer -> Voter.nameOf(peer.getId()).equals(nodeId))
@@ -351,21 +363,39 @@ public final class ReplicationGroup {
     }
 
     /**
-     * Replaces the members; only on the leader. Returns when the change is committed.
+     * The list that the next change starts from.
      *
-     * @param current the members as they must be now
+     * @throws IOException unless this member leads, has committed an entry of its term, and has committed the last change
      */
-    public void setPeers(List<RaftPeer> current, List<RaftPeer> next) throws IOException {
-        check(server().setConfiguration(new SetConfigurationRequest(
-                client,
-                server().getId(),
-                require(),
-                calls.incrementAndGet(),
-                SetConfigurationRequest.Arguments.newBuilder()
-                        .setServersInCurrentConf(current)
-                        .setServersInNewConf(next)
-                        .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                        .build())));
+    public GroupMembers committedMembers() throws IOException {
+        return GroupMembers.decode(Divisions.committedMembers(requireDivision()));
+    }
+
+    /**
+     * Changes the members; only on the leader. Returns when the change is committed.
+     *
+     * <p>At most one id may come or go. A new leader of Ratis uses the new list alone, even if the joint list was never committed.
+     * So each majority of the new list must have a member in common with each majority of the old one.
+     *
+     * @param current the {@link #committedMembers} as they must be now
+     */
+    public void setMembers(GroupMembers current, GroupMembers next) throws IOException {
+        if (current.changedVoters(next) > 1) {
+            throw new IllegalArgumentException("more than one id changes from " + current + " to " + next);
+        }
+        check(Divisions.changeMembers(
+                requireDivision(),
+                peers -> Set.copyOf(GroupMembers.decode(peers).all()).equals(Set.copyOf(current.all())),
+                new SetConfigurationRequest(
+                        client, server().getId(), require(), calls.incrementAndGet(), next.encode())));
+    }
+
+    private RaftServer.Division requireDivision() throws IOException {
+        RaftServer.Division division = division();
+        if (division == null) {
+            throw new IOException("this server does not take part in the cluster now");
+        }
+        return division;
     }
 
     public static RaftPeer peer(String peerId, String raftAddress) {

@@ -46,6 +46,7 @@ import org.slf4j.event.Level;
  *   FORMING    the server forms the group. It does not serve until a majority of the servers has joined, because until
  *              then it would acknowledge writes that no other server has
  *   ENTERING   the server has entered a group whose leader may not have added it yet
+ *   REPLACING  the server joins in place of the member of its name ({@link ReplacementMark})
  * </pre>
  *
  * <p>Threading: {@link #run} in one thread; the other methods in any.
@@ -56,7 +57,7 @@ public final class GroupJoiner {
     private static final String ENTERING = "ENTERING";
 
     /** The files that say where a replica is with its group. */
-    static final List<String> MARKS = List.of(REMOVED, FORMING, ENTERING, SnapshotInstaller.MARK);
+    static final List<String> MARKS = List.of(REMOVED, FORMING, ENTERING, ReplacementMark.NAME, SnapshotInstaller.MARK);
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupJoiner.class);
     private static final String BEHIND = "catching up with the cluster";
@@ -82,6 +83,7 @@ public final class GroupJoiner {
     private final Path removed;
     private final Path forming;
     private final Path entering;
+    private final ReplacementMark replacing;
 
     /** Null unless the cluster is being recovered. */
     private volatile @Nullable FormerLog formerLog;
@@ -159,6 +161,7 @@ public final class GroupJoiner {
         this.removed = directory.resolve(REMOVED);
         this.forming = directory.resolve(FORMING);
         this.entering = directory.resolve(ENTERING);
+        this.replacing = new ReplacementMark(directory, self, peerDirectory);
         for (Path log : host.files().hasLog(shard)
                 ? List.<Path>of()
                 : host.files().copiesOf(shard).former()) {
@@ -194,7 +197,10 @@ public final class GroupJoiner {
     }
 
     /** Has this server join the cluster of a member. */
-    public void invite(String raftAddress) {
+    public void invite(String raftAddress) throws IOException {
+        if (shard == 0) {
+            replacing.clear(); // Only an operator invites to shard 0, which overrules an earlier removal.
+        }
         invitation = raftAddress;
     }
 
@@ -263,6 +269,7 @@ public final class GroupJoiner {
         if (group.peers().isEmpty() || Files.exists(entering)) {
             askToBeAdded("");
         }
+        replacing.clear();
         waitingFor = group.leader() == null ? "waiting for a leader" : BEHIND;
         replica.catchUp();
         host.requireNotReplaced();
@@ -418,6 +425,7 @@ public final class GroupJoiner {
             throw new IOException("waiting for the cluster of " + member.nodeId() + " to have a leader");
         }
         host.files().incarnation().record();
+        replacing.update(leader);
         long speed = host.settings().moveBytesPerSecond();
         // A follower spares the leader most of the work. But only the leader surely has every block and every erasure.
         if (!member.leads() && BlockTransfer.blocks(ledger) < member.blocks()) {
@@ -459,7 +467,12 @@ public final class GroupJoiner {
                 if (leader.isEmpty()) {
                     throw new IOException("no member knows a leader that could add this server");
                 }
-                MemberService.change(channels.to(leader), change, JOIN_MILLIS);
+                if (!replacing.update(leader)) {
+                    MemberService.change(channels.to(leader), change, JOIN_MILLIS);
+                } else if (!MemberService.replace(channels.to(leader), change, JOIN_MILLIS)) {
+                    onRemoved();
+                    throw new IOException("this server was removed from the cluster");
+                }
                 DurableFile.delete(entering);
                 return;
             } catch (IOException e) {
@@ -495,6 +508,7 @@ public final class GroupJoiner {
             others.add(inviting);
         }
         group.peers().forEach(peer -> others.add(peer.getAddress()));
+        others.addAll(replacing.addresses());
         others.remove(config.raftAddress());
         return others;
     }
@@ -555,6 +569,7 @@ public final class GroupJoiner {
         ready = false;
         group.leave();
         host.files().deleteLog(shard);
+        replacing.clear();
         replica.left();
         if (served) {
             workers.execute(this::run);

@@ -3,12 +3,14 @@ package io.blockdb.raft.membership;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.group.GroupMembers;
 import io.blockdb.raft.group.LogState;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.group.MembershipChange;
 import io.blockdb.raft.group.PeerDirectory;
 import io.blockdb.raft.group.ReplicationGroup;
+import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.upgrade.RulesVersionGate;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -120,7 +122,7 @@ public final class Membership {
                     + "; remove it first, or give the new one another name");
         }
         String there = peerDirectory.nodeAt(raftAddress);
-        if (!there.isEmpty()) {
+        if (!there.isEmpty() && !there.equals(nodeId)) {
             throw new MemberRefusedException(raftAddress + " is the address of member '" + there + "'");
         }
         MemberInfo own = peerDirectory.self();
@@ -161,9 +163,22 @@ public final class Membership {
     /** As {@code RaftMember.remove}. */
     public void remove(String nodeId) throws IOException {
         awaitCurrent();
-        if (group.find(nodeId) == null) {
+        GroupMembers members = group.members();
+        RaftPeer known = members.find(nodeId);
+        if (known == null) {
             throw new MemberRefusedException("there is no member '" + nodeId + "'");
         }
+        askToRemove(nodeId);
+        if (members.vacancies().contains(known)) {
+            awaitCurrent();
+            if (group.members().vacancies().contains(known)) {
+                throw new MemberRefusedException("'" + nodeId + "' is being replaced, and the leader's older release"
+                        + " cannot remove it then. Upgrade the leader, and try again");
+            }
+        }
+    }
+
+    private void askToRemove(String nodeId) throws IOException {
         MembershipChange change = MembershipChange.remove(nodeId);
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
         for (; ; ) {
@@ -285,43 +300,87 @@ public final class Membership {
      * @throws IOException if it is to be asked for again, perhaps of another leader
      */
     public synchronized void change(MembershipChange change) throws IOException {
-        if (!group.leads()) {
-            throw new IOException("the member that was asked does not lead the cluster yet");
-        }
-        List<RaftPeer> peers = new ArrayList<>(group.peers());
-        List<RaftPeer> next = new ArrayList<>(peers);
-        RaftPeer known = group.find(change.nodeId());
+        GroupMembers members = group.committedMembers();
         if (change.removes()) {
-            if (known == null) {
-                return;
-            }
-            requireMajorityWithout(peers, known);
-            if (group.isSelf(known)) {
-                transferLeadership(true);
-                throw new IOException("'" + change.nodeId() + "' has handed over the lead");
-            }
-            next.remove(known);
+            commitRemoval(members, change.nodeId());
         } else {
-            if (known != null && known.getId().toString().equals(change.peerId())) {
-                return;
-            }
-            requireGone(known, change);
-            next.remove(known);
-            freeAddress(next, change);
-            RaftPeer newcomer = ReplicationGroup.peer(change.peerId(), change.raftAddress());
-            admit(peerDirectory.fetchInfo(newcomer));
-            next.add(newcomer);
-        }
-        group.setPeers(peers, next);
-        if (known != null && change.removes()) {
-            notifyRemoved(known);
-            removed.accept(change.nodeId());
+            commitAddition(members, change);
         }
     }
 
+    /** As {@link MemberService.Handler#replace}. */
+    public synchronized boolean replace(MembershipChange change) throws IOException {
+        GroupMembers members = group.committedMembers();
+        if (members.find(change.nodeId()) != null) {
+            commitAddition(members, change);
+            return true;
+        }
+        // The server deletes its log after this answer, so a former leader must not give it.
+        if (confirm().details().voters().stream()
+                .anyMatch(member -> member.nodeId().equals(change.nodeId()))) {
+            throw new IOException("the members have changed meanwhile");
+        }
+        return false;
+    }
+
+    private void commitRemoval(GroupMembers members, String nodeId) throws IOException {
+        RaftPeer known = members.find(nodeId);
+        if (known == null) {
+            return;
+        }
+        boolean votes = members.voters().contains(known);
+        if (votes) {
+            requireMajorityWithout(members.voters(), known);
+        }
+        if (group.isSelf(known)) {
+            transferLeadership(true);
+            throw new IOException("'" + nodeId + "' has handed over the lead");
+        }
+        group.setMembers(members, members.without(nodeId));
+        if (votes) {
+            notifyRemoved(known);
+        }
+        removed.accept(nodeId);
+    }
+
+    /**
+     * First each voter that has the newcomer's name or address becomes a vacancy. Then the newcomer is added. Each step is a change
+     * of its own. The newcomer repeats its request, so the next leader goes on where this one has stopped.
+     */
+    private void commitAddition(GroupMembers before, MembershipChange change) throws IOException {
+        RaftPeer newcomer = ReplicationGroup.peer(change.peerId(), change.raftAddress());
+        if (before.voters().contains(newcomer)) {
+            return;
+        }
+        RaftPeer known = before.find(change.nodeId());
+        requireGone(known, change);
+        requireFreeAddress(change);
+        MemberInfo info = peerDirectory.fetchInfo(newcomer);
+        if (info == null) {
+            throw new IOException("the leader does not reach '" + change.nodeId() + "' at " + change.raftAddress()
+                    + "; check that address, and open its port for the members");
+        }
+        admit(info);
+        GroupMembers members = before;
+        for (RaftPeer voter : before.voters()) {
+            if (voter.equals(known) || voter.getAddress().equals(change.raftAddress())) {
+                requireMajorityWithout(members.voters(), voter);
+                GroupMembers next = members.withVacancy(voter, change.raftAddress());
+                group.setMembers(members, next);
+                members = next;
+                LOG.info(
+                        "{} no longer votes in {}, because {} replaces it",
+                        voter,
+                        GroupIds.name(group.shard()),
+                        newcomer);
+            }
+        }
+        group.setMembers(members, members.withVoter(newcomer));
+    }
+
     /** The servers that form a cluster join one after the other, so any of them may run an older release. */
-    private void admit(@Nullable MemberInfo newcomer) throws MemberRefusedException {
-        if (newcomer != null && !founders.contains(newcomer.raftAddress())) {
+    private void admit(MemberInfo newcomer) throws MemberRefusedException {
+        if (!founders.contains(newcomer.raftAddress())) {
             gate.admit(newcomer);
         }
     }
@@ -347,10 +406,11 @@ public final class Membership {
 
     /** A name is free if no other server answers to it. */
     private void requireGone(@Nullable RaftPeer known, MembershipChange change) throws MemberRefusedException {
-        if (known == null || known.getAddress().equals(change.raftAddress())) {
+        if (known == null) {
             return;
         }
-        if (peerDirectory.fetchInfo(known) != null) {
+        boolean elsewhere = !known.getAddress().equals(change.raftAddress());
+        if (group.isSelf(known) || (elsewhere && peerDirectory.fetchInfo(known) != null)) {
             throw new MemberRefusedException("'" + change.nodeId() + "' is a member already, at " + known.getAddress()
                     + "; give this server another --cluster-id");
         }
@@ -360,13 +420,12 @@ public final class Membership {
      * Two members cannot have one address. Only the operator may remove a member from the cluster. A shard follows that
      * decision, so there the newcomer replaces the former owner of its address.
      */
-    private void freeAddress(List<RaftPeer> members, MembershipChange change) throws MemberRefusedException {
+    private void requireFreeAddress(MembershipChange change) throws MemberRefusedException {
         String owner = peerDirectory.nodeAt(change.raftAddress());
         if (group.shard() == 0 && !owner.isEmpty() && !owner.equals(change.nodeId())) {
             throw new MemberRefusedException(change.raftAddress() + " is the address of member '" + owner + "'. Run"
                     + " 'cluster remove " + owner + "', or start this server with --cluster-id " + owner);
         }
-        members.removeIf(member -> member.getAddress().equals(change.raftAddress()));
     }
 
     /** Tells a server that it is no member any more. Raft does not. */

@@ -14,7 +14,7 @@ import java.util.List;
  * @param canLead whether it would keep the lead if it got it
  * @param canSign whether it has a key that verifiers can follow
  * @param term its term in Raft
- * @param voters the members of the shard, as this replica knows them
+ * @param voters the members of the shard, as this replica knows them, also those that are being replaced
  * @param blocks how many blocks it has
  * @param headHash hash of the newest one in hex; empty if there is none
  * @param openParts how many transactions hold locks in it

@@ -1,7 +1,11 @@
 package io.blockdb.raft.ratis;
 
 import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -10,10 +14,13 @@ import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.ProtoUtils;
 
@@ -57,6 +64,51 @@ public final class Divisions {
     static boolean lists(RaftConfiguration members, RaftPeerId server) {
         return members.getCurrentPeers().stream()
                 .anyMatch(member -> member.getId().equals(server));
+    }
+
+    /** The members, if this one leads, has committed an entry of its term, and has no change under way. */
+    public static Collection<RaftPeer> committedMembers(RaftServer.Division division) throws IOException {
+        synchronized (division) {
+            if (!division.getInfo().isLeaderReady()) {
+                throw new IOException("the member that was asked does not lead the cluster yet");
+            }
+            RaftConfiguration members = division.getRaftConf();
+            if (!members.getPreviousPeers().isEmpty()
+                    || members.getLogEntryIndex() > division.getRaftLog().getLastCommittedIndex()
+                    || (boolean) Reflection.call(leaderState(division), "inStagingState")) {
+                throw new IOException("another change of the members is under way");
+            }
+            return members.getCurrentPeers();
+        }
+    }
+
+    /**
+     * Change "list with the same ids": Ratis compares only the ids of two lists. It would skip a change of anything else, and would
+     * not notice that another leader has made one. Returns when the change has ended.
+     *
+     * @param expected whether the {@link #committedMembers} are still those from which the request was made
+     */
+    public static RaftClientReply changeMembers(
+            RaftServer.Division division, Predicate<Collection<RaftPeer>> expected, SetConfigurationRequest request)
+            throws IOException {
+        List<RaftPeer> next = request.getArguments().getServersInNewConf();
+        Object pending;
+        synchronized (division) {
+            if (!expected.test(committedMembers(division))) {
+                throw new IOException("the members have changed meanwhile");
+            }
+            if (Set.copyOf(next).equals(Set.copyOf(division.getRaftConf().getCurrentPeers()))) {
+                pending = Reflection.call(
+                        Reflection.call(leaderState(division), "startSetConfiguration", request, next), "getFuture");
+            } else {
+                pending = Reflection.call(division, "setConfigurationAsync", request);
+            }
+        }
+        return (RaftClientReply) IOUtils.getFromFuture((CompletableFuture<?>) pending, () -> "a change of the members");
+    }
+
+    private static Object leaderState(RaftServer.Division leader) throws IOException {
+        return Reflection.call(Reflection.call(leader, "getRole"), "getLeaderStateNonNull");
     }
 
     /** Change "end of a failed handover": Ratis keeps one that fails at once, and refuses all writes until the next election. */

@@ -211,7 +211,7 @@ public final class MemberKeys {
             }
             // The key of a former single server may have another name than its member.
             Set<String> inUse = new HashSet<>(held());
-            for (RaftPeer peer : group.others()) {
+            for (RaftPeer peer : group.otherMembers()) {
                 inUse.addAll(MemberService.keys(channels.to(peer), ANSWER_MILLIS));
             }
             for (LedgerKey key : orphans) {

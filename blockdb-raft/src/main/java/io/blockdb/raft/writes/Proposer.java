@@ -364,6 +364,8 @@ public final class Proposer implements Replication {
 
     @Override
     public Set<String> otherNodes() {
-        return group.others().stream().map(peer -> Voter.nameOf(peer.getId())).collect(Collectors.toSet());
+        return group.otherMembers().stream()
+                .map(peer -> Voter.nameOf(peer.getId()))
+                .collect(Collectors.toSet());
     }
 }

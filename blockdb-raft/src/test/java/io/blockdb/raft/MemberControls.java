@@ -23,6 +23,15 @@ public final class MemberControls {
         }
     }
 
+    public static long term(RaftMember member) {
+        return member.group().term();
+    }
+
+    /** Whether a member's newest list has a voter of a name. */
+    public static boolean lists(RaftMember member, String name) {
+        return member.group().find(name) != null;
+    }
+
     /** Has a member delete the files of its log that belong to former terms. */
     public static void compactLog(RaftMember member) throws IOException {
         member.group().compactLog();

@@ -162,9 +162,9 @@ final class Faults {
         cuts.clear();
     }
 
-    /** Whether the events of all planned faults have happened. */
-    synchronized boolean haveStruck() {
-        return planned.isEmpty();
+    /** The planned faults whose events have not happened. */
+    synchronized List<Fault> pending() {
+        return List.copyOf(planned);
     }
 
     /** The events after the last fault that has struck. */

@@ -135,7 +135,7 @@ final class Incarnation {
             case "raft-meta.conf" -> "conf";
             case "current" -> "directory";
             case "APPLIED" -> "applied";
-            case "FETCHING", "ENTERING", "REMOVED" -> "mark";
+            case "FETCHING", "ENTERING", "REMOVED", "REPLACING" -> "mark";
             default -> name.startsWith("log_") ? "log" : null;
         };
     }

@@ -4,12 +4,14 @@ import io.blockdb.db.Options;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberTimeouts;
+import io.blockdb.raft.recovery.PeerFile;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -46,9 +48,10 @@ final class Node {
     /** Whether the test has let an operation fail since the power last failed. */
     volatile boolean diskFailed;
 
-    private final int port = Ports.reserve();
+    private final Set<String> formerIds = ConcurrentHashMap.newKeySet();
     private final Path directory;
     private final boolean joins;
+    private volatile int port = Ports.reserve();
     private volatile Disk disk;
     private volatile Incarnation incarnation;
     private volatile boolean up;
@@ -68,13 +71,25 @@ final class Node {
     }
 
     /** The name in an id of Raft, or in a text that begins with one. */
-    static String nameIn(String id) {
+    private static String nameIn(String id) {
         return id.substring(0, Math.max(0, id.indexOf('~')));
     }
 
     /** The node whose id begins a text; null if there is none. */
     static Node named(String id) {
         return BY_NAME.get(nameIn(id));
+    }
+
+    /** Whether an id belongs to this machine with its present disk. */
+    boolean has(String id) {
+        return nameIn(id).equals(name) && !formerIds.contains(id);
+    }
+
+    /** Gives the machine an empty disk while it is down, and perhaps another address. */
+    synchronized void replace(boolean newAddress) throws IOException {
+        formerIds.add(PeerFile.read(disk.root).peerId());
+        disk = new Disk(directory.resolve(Integer.toString(++crashes)));
+        port = newAddress ? Ports.reserve() : port;
     }
 
     String address() {

@@ -28,6 +28,7 @@ final class ReceiverGate implements ServerInterceptor {
             "LogState", "read",
             "Blocks", "blocks",
             "Change", "change",
+            "Replace", "replace",
             "Dismiss", "dismiss");
 
     private final Incarnation owner;

@@ -16,6 +16,8 @@ enum Rule {
     ONE_LEADER,
     /** A committed entry and all before it are durable on a majority. */
     COMMIT_IS_DURABLE,
+    /** Any two lists of members that can decide at the same time have overlapping majorities. */
+    MAJORITIES_OVERLAP,
     /** All members commit the same entry at an index. */
     ONE_HISTORY,
     /** A leader has every entry that was committed in an earlier term. */

@@ -6,8 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -127,8 +129,9 @@ final class Rules {
         Entry before = request.hasPreviousLog() ? Entry.of(request.getPreviousLog()) : null;
         for (LogEntryProto proto : request.getEntriesList()) {
             Entry entry = Entry.of(proto);
-            if (proto.hasConfigurationEntry()) {
-                group.configurations.put(entry, proto.getConfigurationEntry());
+            if (proto.hasConfigurationEntry()
+                    && group.configurations.put(entry, proto.getConfigurationEntry()) == null) {
+                checkMajoritiesOverlap(group, entry);
             }
             if (before != null && group.previous.put(entry, before) == null && before.term() < entry.term()) {
                 group.firstOfTerm.put(entry.term(), entry);
@@ -136,6 +139,47 @@ final class Rules {
             }
             before = entry;
         }
+    }
+
+    /**
+     * The newest committed list can decide, and so can each later one, in whichever log it is. A joint list counts as its two
+     * parts: a member that lacks it uses the old one, and a new leader of Ratis goes on with the new one alone.
+     */
+    private void checkMajoritiesOverlap(Group group, Entry added) {
+        List<Set<String>> deciding = new ArrayList<>();
+        for (var known : group.configurations.descendingMap().entrySet()) {
+            Entry at = known.getKey();
+            deciding.add(ids(known.getValue().getPeersList()));
+            if (at.equals(group.committed.get(at.index()))) {
+                break;
+            }
+            if (known.getValue().getOldPeersCount() > 0) {
+                deciding.add(ids(known.getValue().getOldPeersList()));
+            }
+        }
+        for (Set<String> one : deciding) {
+            for (Set<String> other : deciding) {
+                check(
+                        Rule.MAJORITIES_OVERLAP,
+                        majoritiesOverlap(one, other),
+                        () -> "after " + added + ", " + one + " and " + other
+                                + " can decide without a member in common");
+            }
+        }
+    }
+
+    private static Set<String> ids(List<RaftPeerProto> members) {
+        return members.stream().map(member -> member.getId().toStringUtf8()).collect(Collectors.toSet());
+    }
+
+    /** Whether two majorities together need more of the common members than there are. */
+    private static boolean majoritiesOverlap(Set<String> one, Set<String> other) {
+        long common = one.stream().filter(other::contains).count();
+        return commonInMajority(one, common) + commonInMajority(other, common) > common;
+    }
+
+    private static long commonInMajority(Set<String> members, long common) {
+        return Math.max(0, members.size() / 2 + 1 - (members.size() - common));
     }
 
     private void checkLeaderHas(Group group, Entry firstOfLeader, Entry committed) {
@@ -152,12 +196,13 @@ final class Rules {
     /** A request with entries reaches a follower. */
     synchronized void received(Node follower, AppendEntriesRequestProto request) {
         String name = nameOfGroup(request.getServerRequest());
-        Voter voter = group(name).voter(request.getServerRequest().getReplyId().toStringUtf8());
+        String id = request.getServerRequest().getReplyId().toStringUtf8();
+        Voter voter = group(name).voter(id);
         if (request.getLeaderTerm() > voter.newestLeader) {
             voter.newestLeader = request.getLeaderTerm();
             voter.confirmed = null;
         }
-        if (voter.confirmed != null) {
+        if (voter.confirmed != null && follower.has(id)) {
             Entry lacking = group(name).lacking(follower.disk().stateOf(name), voter.confirmed);
             check(Rule.CONFIRMED_STAYS, lacking == null, () -> follower + " has confirmed and then lost " + lacking);
         }
@@ -264,9 +309,8 @@ final class Rules {
                     // Once both lists have committed a change, the leader uses the new one, even before it sends it.
                     possible.add(known.getValue().toBuilder().clearOldPeers().build());
                 }
-                List<String> holders = member.cluster.nodes().stream()
+                List<Node> holders = member.cluster.nodes().stream()
                         .filter(node -> group.lacking(node.disk().stateOf(name), entry) == null)
-                        .map(node -> node.name)
                         .toList();
                 check(
                         Rule.COMMIT_IS_DURABLE,
@@ -282,14 +326,14 @@ final class Rules {
                 () -> member + " commits " + entry + " alone, and it is not durable there");
     }
 
-    private static boolean isMajority(List<String> holders, RaftConfigurationProto members) {
+    private static boolean isMajority(List<Node> holders, RaftConfigurationProto members) {
         return isMajority(holders, members.getPeersList())
                 && (members.getOldPeersCount() == 0 || isMajority(holders, members.getOldPeersList()));
     }
 
-    private static boolean isMajority(List<String> holders, List<RaftPeerProto> members) {
-        long holding = members.stream()
-                .filter(member -> holders.contains(Node.nameIn(member.getId().toStringUtf8())))
+    private static boolean isMajority(List<Node> holders, List<RaftPeerProto> members) {
+        long holding = ids(members).stream()
+                .filter(id -> holders.stream().anyMatch(node -> node.has(id)))
                 .count();
         return 2 * holding > members.size();
     }

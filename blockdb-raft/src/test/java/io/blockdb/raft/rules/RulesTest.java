@@ -6,6 +6,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -26,6 +27,7 @@ final class RulesTest {
     private static final RaftGroupId GROUP = RaftGroupId.randomId();
     private static final Entry FIRST = new Entry(1, 0);
     private static final Entry SECOND = new Entry(1, 1);
+    private static final ByteString NEW_ID = ByteString.copyFromUtf8("new~2");
 
     private Rules rules;
     private Node a;
@@ -139,6 +141,59 @@ final class RulesTest {
         store(b, 1, a, FIRST, SECOND);
         rules.committed(a, GROUP.toString(), SECOND, true);
         assertViolated(Rule.LEADER_HAS_COMMITTED);
+    }
+
+    @Test
+    void oneChangeReplacesAnId() {
+        sendMembers(a, SECOND, new Entry(1, 2), id(a), id(b), NEW_ID);
+        assertViolated(Rule.MAJORITIES_OVERLAP);
+    }
+
+    @Test
+    void aChangeFollowsOneThatIsNotCommitted() {
+        sendMembers(a, SECOND, new Entry(1, 2), id(a), id(b));
+        assertViolated();
+        sendMembers(a, new Entry(1, 2), new Entry(1, 3), id(a), id(b), NEW_ID);
+        assertViolated(Rule.MAJORITIES_OVERLAP);
+    }
+
+    @Test
+    void aChangeMayFollowOneThatIsCommitted() throws IOException {
+        Entry removal = new Entry(1, 2);
+        sendMembers(a, SECOND, removal, id(a), id(b));
+        store(a, 1, a, FIRST, SECOND, removal);
+        store(b, 1, a, FIRST, SECOND, removal);
+        rules.committed(a, GROUP.toString(), removal, true);
+        sendMembers(a, removal, new Entry(1, 3), id(a), id(b), NEW_ID);
+        assertViolated();
+    }
+
+    /** Each leader changes one id of four. The first one's change is in no log that the second one knows. */
+    @Test
+    void aLeaderChangesTheMembersBeforeItHasCommittedInItsTerm() throws IOException {
+        Entry four = new Entry(1, 2);
+        sendMembers(a, SECOND, four, id(a), id(b), id(c), NEW_ID);
+        for (Node node : List.of(a, b, c)) {
+            store(node, 1, a, FIRST, SECOND, four);
+        }
+        rules.committed(a, GROUP.toString(), four, true);
+        sendMembers(a, four, new Entry(1, 3), id(a), id(b), NEW_ID);
+        assertViolated();
+        sendMembers(c, four, new Entry(2, 3), id(b), id(c), NEW_ID);
+        assertViolated(Rule.MAJORITIES_OVERLAP);
+    }
+
+    private void sendMembers(Node leader, Entry previous, Entry entry, ByteString... ids) {
+        RaftConfigurationProto.Builder members = RaftConfigurationProto.newBuilder();
+        for (ByteString id : ids) {
+            members.addPeers(RaftPeerProto.newBuilder().setId(id));
+        }
+        rules.sent(AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(header(leader, b))
+                .setLeaderTerm(entry.term())
+                .setPreviousLog(position(previous))
+                .addEntries(proto(entry).toBuilder().setConfigurationEntry(members))
+                .build());
     }
 
     private void assertViolated(Rule... expected) {

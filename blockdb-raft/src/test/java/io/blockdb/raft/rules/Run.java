@@ -13,6 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -49,6 +50,14 @@ final class Run {
     /** The member that the scenario removes, or null. */
     private Node leaving;
 
+    /** The member that the scenario replaces, or null. */
+    private Node replaced;
+
+    /** What the scenario is about, and has not happened. */
+    private final List<String> unmet = new ArrayList<>();
+
+    private final boolean hasFaults;
+
     /** Ends a run in which a rule was violated. */
     private static final class Violated extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -57,6 +66,12 @@ final class Run {
     Run(Cluster cluster, List<Fault> planned) {
         this.cluster = cluster;
         this.faults = new Faults(cluster, planned);
+        this.hasFaults = !planned.isEmpty();
+    }
+
+    /** The events that this run was made for, and that have not happened. A fault may end a scenario early, so then only it counts. */
+    List<String> missed() {
+        return hasFaults ? faults.pending().stream().map(Fault::toString).toList() : unmet;
     }
 
     /** The rules of the cluster have the result. */
@@ -111,15 +126,19 @@ final class Run {
         });
     }
 
-    /** Those that have crashed last stay down. */
+    /** Those that have crashed last stay down. A member that is being replaced counts as down. */
     private void writeWithMinorityDown() {
         cluster.nodes().stream().filter(node -> node.diskFailed).forEach(node -> node.crash(true));
         cluster.nodes().stream()
-                .filter(node -> !node.isUp())
+                .filter(node -> !node.isUp() && node != replaced)
                 .sorted(Comparator.comparingLong(Node::crashedAt).reversed())
-                .skip((cluster.shape.members() - 1) / 2)
+                .skip((cluster.shape.members() - 1) / 2 - (replaced == null ? 0 : 1))
                 .toList()
                 .forEach(Node::start);
+        writeToEachShard();
+    }
+
+    private void writeToEachShard() {
         for (int shard : shards()) {
             requireOfAny(
                     "a write to shard " + shard + " succeeds",
@@ -234,8 +253,27 @@ final class Run {
         awaitNoCommit(UPKEEP_NAPS);
     }
 
+    /** Ends a follower's machine, and prepares an empty one for the scenario to start under that name. */
+    void prepareReplacement(boolean newAddress) throws IOException {
+        replaced = follower(2);
+        replaced.crash(false);
+        require(replaced + " ends", replaced.work()::isDone);
+        writeToEachShard(); // No later commit can rest on the disk that goes.
+        replaced.replace(newAddress);
+    }
+
+    Node replaced() {
+        return replaced;
+    }
+
     Node leaving() {
         return leaving;
+    }
+
+    /** Whether a node runs, and something holds for its replica of shard 0. */
+    static boolean is(Node node, Predicate<RaftMember> test) {
+        RaftMember member = node.replica(0);
+        return member != null && test.test(member);
     }
 
     static boolean serves(Node node, int shard) {
@@ -246,6 +284,28 @@ final class Run {
     /** Waits for a while, and goes on in any case. */
     void step(BooleanSupplier done) {
         await(STEP_NAPS, () -> 1, done);
+    }
+
+    /** As {@link #step}, for an event without which the scenario shows nothing. */
+    void expect(String what, BooleanSupplier happened) {
+        if (!await(STEP_NAPS, () -> hasFaults ? 1 : shareOfProcessor(), happened)) {
+            unmet.add(what);
+        }
+    }
+
+    /** As {@link #expect}, for a request that must succeed. */
+    void expectSuccess(String what, CompletableFuture<?> request) {
+        expect(what, request::isDone);
+        if (request.isDone()) {
+            expectNow(what, request.join().equals(true));
+        }
+    }
+
+    /** As {@link #expect}, without waiting. */
+    void expectNow(String what, boolean holds) {
+        if (!holds) {
+            unmet.add(what);
+        }
     }
 
     void step(CompletableFuture<?> request) {

@@ -42,7 +42,7 @@ final class Search implements AutoCloseable {
     private static final int RUNS_OF_CLUSTER = 15;
 
     /** These are repeated until something else happens, so their later numbers are nothing new. */
-    private static final List<String> REPEATED = List.of("install", "prevote", "blocks", "propose", "read");
+    private static final List<String> REPEATED = List.of("install", "prevote", "blocks", "propose", "read", "replace");
 
     /** The others need an election. */
     private static final Set<Rule> ALWAYS_CHECKED =
@@ -64,6 +64,7 @@ final class Search implements AutoCloseable {
 
     private final List<String> failures = new ArrayList<>();
     private final Map<Rule, Long> checks = new EnumMap<>(Rule.class);
+    private final List<String> rejected = new ArrayList<>();
     private int runs;
     private int missed;
 
@@ -71,10 +72,11 @@ final class Search implements AutoCloseable {
     private record Slot(Cluster cluster, int runs) {}
 
     /**
-     * @param struck whether the event of each fault has happened. Real threads do not repeat a run exactly
+     * @param missed as {@link Run#missed}; empty after a violation. Real threads do not repeat a run exactly
+     * @param checked the rules that had something to judge
      * @param next the cases with one more fault, at the events that have followed the last one
      */
-    record Result(boolean struck, List<Case> next) {}
+    record Result(List<String> missed, Set<Rule> checked, List<Case> next) {}
 
     Search(Path directory) {
         this.directory = directory;
@@ -91,10 +93,15 @@ final class Search implements AutoCloseable {
                 .join();
     }
 
-    /** Repeats a case until its faults strike. */
+    /** Repeats a case until its events happen. A run that has violated a rule is never repeated. */
     Result run(Case wanted, int attempts) {
         Result result = run(wanted);
-        return result.struck || attempts == 1 ? result : run(wanted, attempts - 1);
+        return result.missed.isEmpty() || attempts == 1 ? result : run(wanted, attempts - 1);
+    }
+
+    /** Makes {@link #close} fail, because a case has not shown what it should. */
+    synchronized void reject(Case wanted, String reason) {
+        rejected.add("-Dblockdb.rules.case='" + wanted + "' " + reason);
     }
 
     private Result run(Case wanted) {
@@ -104,7 +111,8 @@ final class Search implements AutoCloseable {
             Run run = new Run(slot.cluster, wanted.faults());
             run.play(wanted.scenario());
             Map<Rule, String> violations = slot.cluster.rules.violations();
-            record(wanted, run, violations, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+            Map<Rule, Long> checked = slot.cluster.rules.takeChecks();
+            record(wanted, run, checked, violations, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
             if (violations.isEmpty() && slot.runs + 1 < RUNS_OF_CLUSTER) {
                 idle.add(new Slot(slot.cluster, slot.runs + 1));
             } else {
@@ -116,7 +124,7 @@ final class Search implements AutoCloseable {
                     .flatMap(event -> Fault.at(event).stream())
                     .map(wanted::with)
                     .toList();
-            return new Result(run.faults.haveStruck() || !violations.isEmpty(), next);
+            return new Result(violations.isEmpty() ? run.missed() : List.of(), checked.keySet(), next);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -142,10 +150,11 @@ final class Search implements AutoCloseable {
                 .join();
     }
 
-    private synchronized void record(Case wanted, Run run, Map<Rule, String> violations, long millis)
+    private synchronized void record(
+            Case wanted, Run run, Map<Rule, Long> checked, Map<Rule, String> violations, long millis)
             throws IOException {
         runs++;
-        run.cluster.rules.takeChecks().forEach((rule, count) -> checks.merge(rule, count, Long::sum));
+        checked.forEach((rule, count) -> checks.merge(rule, count, Long::sum));
         String verdict = "PASSED";
         Path report = REPORTS.resolve(wanted.toString().replaceAll("[^a-z0-9-]", "_") + ".txt");
         if (!violations.isEmpty() || LOG_LEVEL != null) {
@@ -156,8 +165,8 @@ final class Search implements AutoCloseable {
         if (!violations.isEmpty()) {
             verdict = "FAILED " + violations.keySet();
             failures.add("-Dblockdb.rules.case='" + wanted + "' " + violations + ", see " + report);
-        } else if (!run.faults.haveStruck()) {
-            verdict = "MISSED";
+        } else if (!run.missed().isEmpty()) {
+            verdict = "MISSED " + run.missed();
             missed++;
         }
         System.out.println(verdict + " " + wanted + " in " + millis + " ms");
@@ -181,9 +190,10 @@ final class Search implements AutoCloseable {
         grpcLog.setLevel(grpcLevelBefore);
         log.setLevel(levelBefore);
         raftLog.setLevel(raftLevelBefore);
-        System.out.println(
-                runs + " runs, " + failures.size() + " failed, " + missed + " missed a fault. Checks: " + checks);
+        System.out.println("Of " + runs + " runs, " + (runs - failures.size() - missed) + " passed, " + failures.size()
+                + " failed, and " + missed + " missed an event. Checks: " + checks);
         assertEquals("", String.join("\n", failures));
+        assertEquals("", String.join("\n", rejected));
         // A hook that fits no call of another version of Ratis would leave its rules unchecked.
         assertTrue(checks.keySet().containsAll(ALWAYS_CHECKED), "only these rules were checked: " + checks);
     }

@@ -54,7 +54,13 @@
     <!-- Surefire's and failsafe's own properties. Several JVMs share the test classes of a module, so tests must share no
          port and no file. The profiles full and soak leave out fewer JUnit tags. -->
     <forkCount>2</forkCount>
-    <excludedGroups>full,soak</excludedGroups>
+    <excludedGroups>full,soak,${blockdb.namedOnly}</excludedGroups>
+    <!-- Tests with this tag run only if -Dit.test names them. -->
+    <blockdb.namedOnly>previous-release</blockdb.namedOnly>
+    <!-- The log of each class goes to CLASS-output.txt, beside its report. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <!-- For each test, set-up and tear-down without a @Timeout. -->
+    <blockdb.timeout>10m</blockdb.timeout>
     <!-- The tests of a module that the profile only-full runs. Empty means all. -->
     <blockdb.groups>full</blockdb.groups>
     <blockdb.full>false</blockdb.full>
@@ -513,6 +519,7 @@
               <blockdb.soak>${blockdb.soak}</blockdb.soak>
               <blockdb.await.seconds>${blockdb.await.seconds}</blockdb.await.seconds>
               <blockdb.skipped>${blockdb.skipped}</blockdb.skipped>
+              <junit.jupiter.execution.timeout.default>${blockdb.timeout}</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -531,6 +538,7 @@
               <blockdb.soak>${blockdb.soak}</blockdb.soak>
               <blockdb.await.seconds>${blockdb.await.seconds}</blockdb.await.seconds>
               <blockdb.skipped>${blockdb.skipped}</blockdb.skipped>
+              <junit.jupiter.execution.timeout.default>${blockdb.timeout}</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -924,7 +932,8 @@
         <module>benchmarks</module>
       </modules>
     </profile>
-    <!-- A test that is named with -Dtest runs even if it has the tag full. Only one module has it, and -am builds others. -->
+    <!-- A test that is named with -Dtest runs even if it has the tag full, and logs to the console.
+         Only one module has it, and -am builds others. -->
     <profile>
       <id>named-test</id>
       <activation>
@@ -933,7 +942,8 @@
         </property>
       </activation>
       <properties>
-        <excludedGroups>soak</excludedGroups>
+        <excludedGroups>soak,${blockdb.namedOnly}</excludedGroups>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
     </profile>
@@ -946,7 +956,9 @@
         </property>
       </activation>
       <properties>
-        <excludedGroups>soak</excludedGroups>
+        <excludedGroups>soak,${blockdb.namedOnly}</excludedGroups>
+        <blockdb.namedOnly/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
       </properties>
       <build>
@@ -965,8 +977,9 @@
     <profile>
       <id>full</id>
       <properties>
-        <excludedGroups>soak</excludedGroups>
+        <excludedGroups>soak,${blockdb.namedOnly}</excludedGroups>
         <blockdb.full>true</blockdb.full>
+        <blockdb.timeout>30m</blockdb.timeout>
       </properties>
     </profile>
     <!-- With the profile full: leaves out the tests that every build runs, except those of the proofs and the engine. -->
@@ -980,9 +993,10 @@
     <profile>
       <id>soak</id>
       <properties>
-        <excludedGroups/>
+        <excludedGroups>${blockdb.namedOnly}</excludedGroups>
         <blockdb.full>true</blockdb.full>
         <blockdb.soak>true</blockdb.soak>
+        <blockdb.timeout>24h</blockdb.timeout>
         <blockdb.jvm.tests>-Xmx1g</blockdb.jvm.tests>
       </properties>
     </profile>

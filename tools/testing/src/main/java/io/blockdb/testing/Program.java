@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Assumptions;
 /**
  * A program that some tests need and that Maven cannot install. Without it such a test is skipped, and the build says
  * so at its end. If the variable {@value #REQUIRED} is set, as in continuous integration, the test fails instead.
- * {@code .ci/run} installs each of these programs.
+ * The scripts in {@code .ci} install the programs that their tests need.
  */
 public enum Program {
     CHROMIUM("chromium", List.of("chromium", "chromium-browser", "google-chrome"), "--version"),

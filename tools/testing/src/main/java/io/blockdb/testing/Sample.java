@@ -21,11 +21,15 @@ public final class Sample {
      * The places to try, such as the operations at which to crash. The default run tries one of every {@code oneIn} neighbours, which the {@link Seed} of the test chooses. A full run tries at least three times as many, and a soak all.
      */
     public static long[] places(long first, long last, int oneIn) {
-        int step = Boolean.getBoolean("blockdb.soak") ? 1 : size(oneIn, Math.max(1, oneIn / 3));
+        int step = isSoak() ? 1 : size(oneIn, Math.max(1, oneIn / 3));
         Random random = Seed.random();
         return LongStream.iterate(first, from -> from <= last, from -> from + step)
                 .map(from -> from + random.nextLong(Math.min(step, last - from + 1)))
                 .toArray();
+    }
+
+    static boolean isSoak() {
+        return Boolean.getBoolean("blockdb.soak");
     }
 
     static boolean isFull() {

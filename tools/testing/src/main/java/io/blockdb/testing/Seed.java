@@ -47,8 +47,13 @@ public final class Seed implements AfterEachCallback {
             // Maven runs the tests of a module in its folder.
             Path module = Path.of("").toAbsolutePath().getFileName();
             String goal = type.endsWith("IT") ? "verify -Dit.test=" : "test -Dtest=";
-            System.err.println("reproduce with: mvn -am -pl " + module + " " + goal + test
-                    + (Sample.isFull() ? " -Pfull" : "") + " -D" + PROPERTY + "=" + seed);
+            String profile = Sample.isSoak() ? " -Psoak" : Sample.isFull() ? " -Pfull" : "";
+            Throwable hint = new Throwable("reproduce with: mvn -am -pl " + module + " " + goal + test + profile + " -D"
+                    + PROPERTY + "=" + seed);
+            hint.setStackTrace(new StackTraceElement[0]);
+            // The console shows the failure, but not the log. Some exceptions take no suppressed ones.
+            context.getExecutionException().get().addSuppressed(hint);
+            System.err.println(hint.getMessage());
         }
     }
 }

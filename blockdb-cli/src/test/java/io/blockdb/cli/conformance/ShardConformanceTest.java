@@ -22,7 +22,7 @@ final class ShardConformanceTest extends ConformanceContract {
         fresh.startWithShards();
     }
 
-    /** It verifies with the Java client, which faces these lies in CI. */
+    /** It verifies with the Java client, which faces these lies in a full run. */
     @Override
     @Test
     @Tag("soak")
@@ -30,7 +30,7 @@ final class ShardConformanceTest extends ConformanceContract {
         super.commandLine();
     }
 
-    /** It verifies with the JavaScript client, which faces these lies in CI. */
+    /** It verifies with the JavaScript client, which faces these lies in a full run. */
     @Override
     @Test
     @Tag("soak")

@@ -115,7 +115,7 @@ export class BlockDb {
   }
 
   /**
-   * Creates a table. Creating it again with the same properties has no effect.
+   * Creates a table. One that exists keeps its rule, and `differences` says what is not as asked.
    *
    * @param {string} name
    * @param {Pick<Table, "policy"> & { erasable?: boolean; proved?: boolean; require?: string } & CallOptions} options

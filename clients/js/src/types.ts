@@ -311,6 +311,10 @@ export interface Table {
   proved: boolean;
   /** The condition that new values must meet, if there is one. */
   require?: string;
+  /** Only from `createTable`: false if the table had been created before. */
+  created?: boolean;
+  /** Only from `createTable`: the table's own value of each property that is not as asked, if any. */
+  differences?: Record<string, string>;
 }
 
 export interface TransactOptions extends VerifiedOptions, EndUserOptions {

@@ -258,7 +258,16 @@ export class Writes {
    * @returns {Promise<Table>}
    */
   createTable(table, signal) {
-    return this.#send({ path: "tables", body: table, signal }, (created) => this.#learn(created));
+    return this.#send({ path: "tables", body: table, signal }, (answer) => {
+      const found = this.#learn(answer);
+      if (answer.has("created")) {
+        found.created = answer.all.created === true;
+      }
+      if (answer.has("differences")) {
+        found.differences = /** @type {Record<string, string>} */ (answer.all.differences);
+      }
+      return found;
+    });
   }
 
   /**

@@ -27,6 +27,8 @@ describe("a server for a test", { timeout: 120_000 }, () => {
         await assert.rejects(db.put("k", "{}", { table: "t" }), { reason: "RULE_VIOLATED" });
         await assert.rejects(db.put("k", "{}", { table: "typo" }), { reason: "NO_SUCH_TABLE" });
         assert.equal((await db.setRule("t", "")).require, undefined);
+        const again = await db.createTable("t", { policy: "versioned", require: "n > 0" });
+        assert.deepEqual([again.created, again.differences], [false, { require: "" }]);
         await db.put("k", "{}", { table: "t" });
       });
       address = url;

@@ -44,6 +44,8 @@ def test_a_server_of_its_own_lets_a_test_change_the_rules(blockdb_client: blockd
             db.put("k", "{}", table=table)
         assert refused.value.reason == reason
     assert db.set_rule("t", "").require == ""
+    again = db.create_table("t", require="n > 0")
+    assert (again.created, again.differences) == (False, {"require": ""})
     db.put("k", "{}", table="t")
 
 

@@ -275,7 +275,7 @@ class Client:
         proved: bool = False,
         require: str = "",
     ) -> Table:
-        """Creates a table. Creating it again with the same properties has no effect."""
+        """Creates a table. One that exists keeps its rule, and `differences` says what is not as asked."""
         body: dict[str, object] = {"name": name, "policy": policy, "erasable": erasable, "proved": proved}
         return self._transport.call(self._writer.request("tables", body | {"require": require or None}), read_table)
 

@@ -200,6 +200,10 @@ class Table:
     """Whether it gives the proofs of state that a client with `proved=True` needs."""
     require: str = ""
     """The condition that new values must meet. It is empty if there is none."""
+    created: bool | None = field(default=None, compare=False)
+    """Only from `create_table`: False if the table had been created before."""
+    differences: Mapping[str, str] = field(default_factory=dict, compare=False)
+    """Only from `create_table`: the table's own value of each property that is not as asked."""
 
 
 @checked
@@ -339,4 +343,5 @@ def read_groups(page: Fields) -> list[Group]:
 def read_table(fields: Fields) -> Table:
     name, policy = fields.required("name", str), fields.required("policy", str)
     erasable, proved = fields.required("erasable", bool), bool(fields.optional("proved", bool))
-    return Table(name, policy, erasable, proved, fields.optional("require", str) or "")
+    created, differences = fields.optional("created", bool), fields.optional("differences", dict) or {}
+    return Table(name, policy, erasable, proved, fields.optional("require", str) or "", created, differences)

@@ -290,6 +290,8 @@ class RemoteParityTest {
         assertEquals(
                 ExitCode.DONE,
                 same("table", "alter", "kept", "--erase-after", "11y").exit());
+        same("table", "create", "kept", "--erasable", "--keep", "1y", "--erase-after", "2y")
+                .done();
         same("table", "list", "--output", "csv").done();
         same("hold", "place", "h", "--table", "kept", "--prefix", "ada/", "--reason", "order")
                 .done();

@@ -66,6 +66,18 @@ class RemoteTest {
     }
 
     @Test
+    void anOlderServerIsNotSentThePeriodOfARepeatedCreate() {
+        server.json(200, VERSIONS.replace("false", "true,'declared':true,'erase_after':'10y'"));
+        server.json(200, COMMIT.replace("}", ",'existing':true}"));
+        String said = cli.run("table", "create", "v", "--policy", "versioned", "--erasable", "--erase-after", "2s")
+                .done();
+        assertTrue(said.startsWith("Table v already exists. Its --erase-after stays '10y'"), said);
+        assertEquals(
+                "POST /api/v1/tables {\"name\":\"v\",\"policy\":\"versioned\",\"erasable\":true}",
+                server.last().toString());
+    }
+
+    @Test
     void conditionsAreSentWithTheOperation() {
         server.json(201, COMMIT);
         cli.run("put", "k", "v", "--if-sequence", "17").done();

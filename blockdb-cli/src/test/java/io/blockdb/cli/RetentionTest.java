@@ -62,7 +62,13 @@ class RetentionTest {
         assertEquals(ExitCode.DONE, cli.run("put", "c", "3", "-t", "t").exit());
         cli.terminals("012").input("n\n");
         says(ExitCode.NO, "Due now in table 't': 2 values", "table alter t --erase-after 20y");
-        says(ExitCode.NO, "Nothing was changed", "table create t --erasable --erase-after 20y");
+        assertEquals(
+                "Table t already exists. Applied --keep. Its --erase-after stays 'off'. Use 'table alter' to change a table\n",
+                done("table create t --erasable --keep 1y --erase-after 20y"));
+        done("table create p --proved");
+        done("table alter p --proved=off");
+        assertTrue(done("table create p --proved --output json")
+                .endsWith("\"created\":false,\"applied\":[],\"differences\":{\"proved\":\"false\"}}\n"));
         assertFalse(done("table list --output csv").contains("20y"));
         says(ExitCode.DONE, ": 0 values", "table alter t --erase-after 500y --yes");
         done("table alter t --erase-after 600y");

@@ -31,7 +31,7 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     private static final TableName HOLDS = TableName.of("_holds");
     private static final TableName RULES = TableName.of("_rules");
 
-    /** As {@code Store.define}. Returns the entries in shard 0, once all shards have theirs. */
+    /** As {@link ShardLedger.Definer#commit}. Returns the entries in shard 0, once all shards have theirs. */
     Commit change(List<Operation> definitions, String author) throws IOException {
         // A cluster that never had a hold may have members that cannot read a release.
         if (definitions.get(0) instanceof Operation.ReleaseHold release
@@ -54,6 +54,9 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
                     throw numbers.isEmpty()
                             ? e
                             : new RefusedException(e.reason(), numbers, String.valueOf(e.getMessage()));
+                }
+                if (definitions.get(0) instanceof Operation.CreateTable && count > 1 && numbers.contains(0)) {
+                    throw e; // The other definitions were meant for a new table.
                 }
                 if (numbers.size() == count) {
                     return existing(left.get(count - 1));

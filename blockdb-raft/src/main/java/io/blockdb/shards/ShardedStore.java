@@ -5,7 +5,9 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.Operation;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.RetentionRule;
+import io.blockdb.db.TableCreation;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.ShardLayout;
@@ -114,7 +116,26 @@ public final class ShardedStore implements HostedStore {
     }
 
     @Override
+    public TableCreation createTable(List<Operation> definitions, String author) throws IOException {
+        first().checkRoom();
+        Shards all = shards.run();
+        // Shard 0 decides every change of a table, so it also knows those that other shards have only prepared.
+        Task.await(first().awaitCurrent(Consistency.LINEARIZABLE, 0));
+        return first().database().shard().createTable(definitions, planned -> {
+            try {
+                return all.define(planned, author);
+            } catch (RefusedException e) {
+                Task.await(first().awaitCurrent(Consistency.LINEARIZABLE, 0));
+                throw e;
+            }
+        });
+    }
+
+    @Override
     public Commit define(List<Operation> definitions, String author) throws IOException {
+        if (definitions.get(0) instanceof Operation.CreateTable) {
+            return createTable(definitions, author).commit();
+        }
         if (!(definitions.get(0) instanceof Operation.DeleteIndex)) {
             first().checkRoom();
         }

@@ -6,6 +6,7 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.ReadRanges;
+import io.blockdb.db.commit.TableCreationPlan;
 import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
@@ -110,7 +111,43 @@ public final class ShardLedger {
 
     /** As {@code Store.define}, for this ledger alone. */
     public Commit define(List<Operation> definitions, String author) throws IOException {
-        return writePath.define(definitions, author);
+        return definitions.get(0) instanceof Operation.CreateTable
+                ? createTable(definitions, author).commit()
+                : writePath.define(definitions, author);
+    }
+
+    /** Commits definitions in all ledgers of a database. */
+    public interface Definer {
+        /**
+         * Commits them, whole or not at all.
+         *
+         * @throws RefusedException also if they create a table with properties, and it exists. This ledger must then
+         *     show the entries that have caused the refusal
+         */
+        Commit commit(List<Operation> definitions) throws IOException;
+    }
+
+    /** As {@code Store.createTable}, for this ledger alone. A replica must be current. */
+    public TableCreation createTable(List<Operation> definitions, String author) throws IOException {
+        return createTable(definitions, planned -> writePath.define(planned, author));
+    }
+
+    /** As {@code Store.createTable}, for the database whose first ledger this is. A replica must be current. */
+    public TableCreation createTable(List<Operation> definitions, Definer definer) throws IOException {
+        List<Operation> asked = needed(definitions);
+        TableCreationPlan plan = new TableCreationPlan(asked, views.now());
+        for (; ; ) {
+            List<Operation> proposed = plan.operations();
+            try {
+                return plan.answer(definer.commit(proposed));
+            } catch (RefusedException e) {
+                // Somebody else may have created or altered the table meanwhile.
+                plan = new TableCreationPlan(asked, views.now());
+                if (plan.operations().equals(proposed)) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** The properties of a table, whether it was created or not. */

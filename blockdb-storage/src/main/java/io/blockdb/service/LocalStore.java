@@ -9,6 +9,7 @@ import io.blockdb.db.LedgerFeed;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Snapshot;
+import io.blockdb.db.TableCreation;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.Transaction;
 import io.blockdb.db.TransactionOutcome;
@@ -111,7 +112,20 @@ public final class LocalStore implements HostedStore {
     }
 
     @Override
+    public TableCreation createTable(List<Operation> definitions, String author) throws IOException {
+        BlockDb db = replica.database();
+        replica.checkRoom();
+        if (definitions.size() > 1) {
+            Task.await(replica.awaitCurrent(Consistency.LINEARIZABLE, 0));
+        }
+        return Task.await(explained(replica, db, Task.now(() -> db.shard().createTable(definitions, author))));
+    }
+
+    @Override
     public Commit define(List<Operation> definitions, String author) throws IOException {
+        if (definitions.get(0) instanceof Operation.CreateTable) {
+            return createTable(definitions, author).commit();
+        }
         BlockDb db = replica.database();
         if (!(definitions.get(0) instanceof Operation.DeleteIndex)) {
             replica.checkRoom();

@@ -5,6 +5,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.Operation;
+import io.blockdb.db.TableCreation;
 import io.blockdb.db.WriteBatch;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,6 +55,15 @@ public interface Store {
      * @return its entries in the first ledger
      */
     Commit define(List<Operation> definitions, String author) throws IOException;
+
+    /**
+     * Creates a table. One that exists keeps its {@code erase_after} and its rule. It gets a longer {@code keep} unless that
+     * exceeds its {@code erase_after}, and proofs unless they were switched off. Another policy or {@code erasable} is
+     * refused. {@link #define(List, String)} treats these definitions in the same way.
+     *
+     * @param definitions from {@link TableDefinitions#create}
+     */
+    TableCreation createTable(List<Operation> definitions, String author) throws IOException;
 
     /** As {@link io.blockdb.db.Retention#countDue}, in all ledgers. */
     DueCount countDue(TableName table, Duration period) throws IOException;

@@ -25,7 +25,7 @@ final class RetentionOptions {
     @Option(
             names = "--erase-after",
             paramLabel = "PERIOD",
-            description = "Erase older values for good, also those that exist already; or off.")
+            description = "Erase older values for good; or off. With 'alter', also those that exist already.")
     private @Nullable String eraseAfter;
 
     @Option(names = "--yes", description = "With --erase-after: do not ask on a terminal.")

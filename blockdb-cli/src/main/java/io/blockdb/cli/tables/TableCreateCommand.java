@@ -5,8 +5,8 @@ import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.trust.ProvedRead;
-import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
+import io.blockdb.db.TableCreation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.service.TableDefinitions;
 import io.blockdb.text.TableNames;
@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,6 +33,7 @@ import picocli.CommandLine.Parameters;
             "write-once: a key keeps its first value forever. versioned: a put adds an entry, a delete hides",
             "the key, and records can expire; 'history' shows all entries. The policy cannot be changed later.",
             "A table that is created by its first write is write-once.",
+            "A table that exists keeps its --erase-after and --require. Use 'table alter' to change them.",
             "",
             "Examples:",
             "  blockdb-cli table create invoices",
@@ -94,23 +94,30 @@ final class TableCreateCommand extends SentenceCommand {
                 retention.eraseAfter(),
                 proved,
                 rule);
-        Optional<Commit> confirmed = database().writing(db -> {
-            if (!retention.confirm(session(), db, table)) {
-                return Optional.empty();
-            }
-            Commit created = db.define(definitions);
-            if (proved) {
+        TableCreation creation = database().writing(db -> {
+            TableCreation answer = db.writable().createTable(definitions, "");
+            if (proved && !answer.differences().containsKey("proved")) {
                 ProvedRead.prepare(session(), db, table);
             }
-            return Optional.of(created);
+            return answer;
         });
-        if (confirmed.isEmpty()) {
-            return ExitCode.NO;
-        }
-        Commit commit = confirmed.get();
-        String sentence = commit.existing() ? "Table %s already exists" : "Successfully created table %s";
-        TableChangePrinter.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
+        TableChangePrinter.print(out(), format, sentence(creation), name, creation);
         return ExitCode.DONE;
+    }
+
+    private String sentence(TableCreation creation) {
+        String start = creation.created() ? "Successfully created table %s" : "Table %s already exists";
+        StringBuilder text = new StringBuilder(start.formatted(name));
+        if (!creation.created()) {
+            creation.applied().forEach(property -> text.append(". Applied --").append(property));
+        }
+        creation.differences()
+                .forEach((property, value) ->
+                        text.append(". Its --%s stays '%s'".formatted(property.replace('_', '-'), value)));
+        if (!creation.differences().isEmpty()) {
+            text.append(". Use 'table alter' to change a table");
+        }
+        return Text.printable(text.toString());
     }
 
     private TablePolicy policy(@Nullable String written) {

@@ -67,7 +67,7 @@ import org.junit.jupiter.api.function.Executable;
 /** What every {@link Store} does. Each implementation has a test that extends this class. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(300)
-public abstract class StoreContract {
+public abstract class StoreContract extends RepeatedSetUpContract {
     private static final Tx.Options WRITING = new Tx.Options(null, "", false, Consistency.LINEARIZABLE);
     private static final Tx.Options READING = new Tx.Options(null, "", true, Consistency.LINEARIZABLE);
 
@@ -75,9 +75,6 @@ public abstract class StoreContract {
     private static final int KEYS = 12;
 
     private int tables;
-
-    /** The store, which all tests share. Its caller may do everything. */
-    protected abstract Store store();
 
     /** The author that the store records if a batch names {@code ada}. */
     protected Entry.Author author() {

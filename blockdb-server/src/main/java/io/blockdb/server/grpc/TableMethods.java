@@ -6,6 +6,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Hold;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
+import io.blockdb.db.TableCreation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.TableRules;
 import io.blockdb.server.security.GuardedStore;
@@ -114,16 +115,23 @@ final class TableMethods {
             case POLICY_VERSIONED -> TablePolicy.VERSIONED;
             case UNRECOGNIZED -> throw GrpcArguments.unknown("policy");
         };
-        return define(
-                        call,
-                        TableDefinitions.create(
-                                new Operation.CreateTable(named(request.getName()), policy, request.getErasable()),
-                                period("keep", request.getKeep()),
-                                period("erase_after", request.getEraseAfter()),
-                                request.getProved(),
-                                request.getRequire()))
-                .thenApply(commit ->
-                        CreateTableResponse.newBuilder().setCommit(commit).build());
+        call.markRepeatable();
+        GuardedStore store = call.guard().store();
+        TableCreation creation = store.createTable(
+                TableDefinitions.create(
+                        new Operation.CreateTable(named(request.getName()), policy, request.getErasable()),
+                        period("keep", request.getKeep()),
+                        period("erase_after", request.getEraseAfter()),
+                        request.getProved(),
+                        request.getRequire()),
+                "");
+        return CompletableFuture.completedFuture(CreateTableResponse.newBuilder()
+                .setCommit(GrpcMessages.commit(
+                        new WriteResult(creation.commit(), store.ledgers().get(0), null)))
+                .setCreated(creation.created())
+                .addAllApplied(creation.applied())
+                .putAllDifferences(creation.differences())
+                .build());
     }
 
     private static CompletableFuture<AlterTableResponse> alter(GrpcCall call, AlterTableRequest request)

@@ -11,6 +11,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
+import io.blockdb.db.TableCreation;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.WriteBatch;
@@ -33,6 +34,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A store as one caller may use it. It is the only way from a face to entries.
@@ -44,6 +47,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class GuardedStore implements HostedStore {
+    private static final Logger LOG = LoggerFactory.getLogger(GuardedStore.class);
+
     /** How often a write is tried while the rights of its author keep changing. */
     private static final int ATTEMPTS_MAX = 20;
 
@@ -266,7 +271,32 @@ public final class GuardedStore implements HostedStore {
     }
 
     @Override
+    public TableCreation createTable(List<Operation> definitions, String author) throws IOException {
+        TableCreation creation = store.createTable(definitions, guard.confirmAdmin());
+        TableName table = ((Operation.CreateTable) definitions.get(0)).table();
+        String where =
+                " of table " + table + " at sequence " + creation.commit().sequence();
+        if (creation.applied().contains("keep") || creation.applied().contains("erase_after")) {
+            guard.done("set the retention" + where);
+        }
+        if (creation.applied().contains("require")) {
+            guard.done("set the rule" + where);
+        }
+        if (!creation.differences().isEmpty()) {
+            // Many programs do not read the answer.
+            LOG.warn(
+                    "table '{}' exists, so creating it has not changed {}; use 'table alter' for that",
+                    table,
+                    String.join(", ", creation.differences().keySet()));
+        }
+        return creation;
+    }
+
+    @Override
     public Commit define(List<Operation> definitions, String author) throws IOException {
+        if (definitions.get(0) instanceof Operation.CreateTable) {
+            return createTable(definitions, author).commit();
+        }
         Commit commit = store.define(definitions, guard.confirmAdmin());
         for (Operation definition : definitions) {
             String what = commit.existing() ? null : auditDetail(definition);

@@ -7,6 +7,7 @@ import static io.blockdb.server.grpc.GrpcClient.put;
 import static io.blockdb.server.grpc.GrpcClient.refusal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -127,6 +128,20 @@ abstract class GrpcTablesContract {
         }
         client.call(AlterTableRequest.newBuilder().setName("ruled").setRequire(""));
         write(put);
+    }
+
+    @Test
+    void aRepeatedCreateSaysWhatDiffers() {
+        CreateTableRequest.Builder create = CreateTableRequest.newBuilder()
+                .setName("visits")
+                .setErasable(true)
+                .setEraseAfter("90d");
+        assertTrue(client.call(create, CreateTableResponse.parser()).getCreated());
+        client.call(AlterTableRequest.newBuilder().setName("visits").setEraseAfter("10y"));
+        CreateTableResponse again = client.call(create.setKeep("1d"), CreateTableResponse.parser());
+        assertFalse(again.getCreated());
+        assertEquals(List.of("keep"), again.getAppliedList());
+        assertEquals(Map.of("erase_after", "10y"), again.getDifferencesMap());
     }
 
     private List<Hold> holds() {

@@ -9,6 +9,9 @@ record AskingAboutRetention(Asking asking) {
         asking.request("createTable")
                 .body("{\"name\":\"kept\",\"erasable\":true,\"keep\":\"10y\",\"erase_after\":\"11y\"}")
                 .expect(201);
+        asking.request("createTable")
+                .body("{\"name\":\"kept\",\"erasable\":true,\"erase_after\":\"10y\"}")
+                .expect(200);
         for (String id : List.of("alterTable", "alterTableByPost")) {
             asking.request(id).expect(200);
             asking.request(id).with("name", "nowhere").expect(404);

@@ -235,6 +235,10 @@ public final class WritePath {
             } catch (RefusedException e) {
                 int shift = raises ? 1 : 0;
                 if (e.reason() == RefusedException.Reason.PARTLY_STORED) {
+                    if (left.get(0) instanceof Operation.CreateTable
+                            && e.operations().contains(shift)) {
+                        throw e; // The other definitions were meant for a new table.
+                    }
                     left = withoutExisting(left, i -> e.operations().contains(i + shift));
                 } else if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT || !raises || state.level() < level) {
                     throw e;

@@ -6,6 +6,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
+import io.blockdb.db.TableCreation;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.TableRules;
@@ -27,6 +28,7 @@ import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,7 +123,7 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
         String policyText = body.text("policy");
         TablePolicy policy = policyText == null ? TablePolicy.WRITE_ONCE : TablePolicy.parse(policyText);
         boolean erasable = body.flag("erasable", false);
-        Commit commit = store.define(
+        TableCreation creation = store.createTable(
                 TableDefinitions.create(
                         new Operation.CreateTable(name, policy, erasable),
                         period(body, "keep"),
@@ -129,7 +131,26 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
                         body.flag("proved", false),
                         body.text("require")),
                 "");
-        answer(ctx.status(commit.existing() ? 200 : 201), name, policy, erasable, commit);
+        Commit commit = creation.commit();
+        answer(ctx.status(commit.existing() ? 200 : 201), name, policy, erasable, commit, creation);
+    }
+
+    private static void creation(JsonGenerator json, TableCreation creation) throws IOException {
+        json.writeBooleanField("created", creation.created());
+        if (!creation.applied().isEmpty()) {
+            json.writeArrayFieldStart("applied");
+            for (String property : creation.applied()) {
+                json.writeString(property);
+            }
+            json.writeEndArray();
+        }
+        if (!creation.differences().isEmpty()) {
+            json.writeObjectFieldStart("differences");
+            for (Map.Entry<String, String> difference : creation.differences().entrySet()) {
+                json.writeStringField(difference.getKey(), difference.getValue());
+            }
+            json.writeEndObject();
+        }
     }
 
     private static void alter(Context ctx) throws IOException {
@@ -148,7 +169,7 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
                         body.text("require")),
                 "");
         TableInfo info = store.table(name);
-        answer(ctx, name, info.policy(), erasable == null ? info.erasable() : erasable, commit);
+        answer(ctx, name, info.policy(), erasable == null ? info.erasable() : erasable, commit, null);
     }
 
     private static void setImplicit(Context ctx) throws IOException {
@@ -178,7 +199,13 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
         return TableDefinitions.period(field, body.text(field));
     }
 
-    private static void answer(Context ctx, TableName name, TablePolicy policy, boolean erasable, Commit commit)
+    private static void answer(
+            Context ctx,
+            TableName name,
+            TablePolicy policy,
+            boolean erasable,
+            Commit commit,
+            @Nullable TableCreation creation)
             throws IOException {
         RetentionRule rule = LedgerResolver.store(ctx).retention(name);
         boolean proved = LedgerResolver.store(ctx).isProved(name);
@@ -187,6 +214,9 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
             table(json, name, policy, erasable, rule, proved);
             condition(json, condition);
             EntryJson.commit(json, commit);
+            if (creation != null) {
+                creation(json, creation);
+            }
         });
     }
 }

@@ -11,6 +11,8 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.server.Server;
+import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -189,5 +191,23 @@ class LogCommandTest {
         assertTrue(run(0, "log --kind erased -o csv")
                 .out()
                 .matches("(?s).*,9,5,asked for,03/ä,erased,.*,erased,,,,text\n"));
+    }
+
+    @Test
+    void aReaderSeesAnErasureWithoutItsReason() throws IOException {
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
+            db.erase(BOOKS, bytes("03/ä"), 5, "asked for", "eve");
+        }
+        run(0, "auth add-principal clerk --role reader");
+        cli.set("BLOCKDB_TOKEN", run(0, "auth token create clerk").out().strip());
+        Map<String, String> settings =
+                Map.of("database.data_dir", cli.directory().toString(), "server.port", "0", "auth.enabled", "true");
+        try (Server server = Server.start(ServerConfig.of(settings))) {
+            String log = "--url http://127.0.0.1:" + server.port() + " log --kind erased";
+            assertTrue(
+                    run(0, log).out().endsWith("eve, entry 9\n (the value of entry 5; auditors see the reason)\n\n"));
+            assertTrue(run(0, log + " -o csv").out().contains(",9,5,,03/ä,erased,"));
+            assertTrue(run(0, log + " -o json").out().contains("\"reason\":null"));
+        }
     }
 }

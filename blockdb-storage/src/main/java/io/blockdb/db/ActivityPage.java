@@ -27,7 +27,7 @@ public record ActivityPage(List<Row> rows, long examined, long remaining, long r
      * @param sequence that of the entry. For an erasure, the event has that of the erased value
      * @param table that of the record
      * @param change it has one event
-     * @param reason that of an erasure; otherwise null
+     * @param reason that of an erasure, if the caller may see it; otherwise null
      */
     public record Row(
             String ledger,

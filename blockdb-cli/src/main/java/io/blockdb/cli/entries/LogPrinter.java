@@ -78,7 +78,9 @@ final class LogPrinter {
                     shown.state(change.before()),
                     shown.stateAfter(change),
                     shown.fields(change, OutputFormat.JSON));
-        } else if (row.reason() != null) {
+        } else if (change.kind() == RecordChange.Kind.ERASED) {
+            String reason =
+                    row.reason() == null ? "auditors see the reason" : "reason: " + Text.printable(row.reason());
             RecordChange.Event erasure = new RecordChange.Event(
                     change.kind(),
                     row.sequence(),
@@ -87,7 +89,7 @@ final class LogPrinter {
             Output out = shown.session().out();
             out.line(shown.session().style().strong(heading));
             out.line("@@ " + Text.printable(ChangeFormat.sentence(erasure, names)));
-            out.line(" (the value of entry " + before + "; reason: " + Text.printable(row.reason()) + ")");
+            out.line(" (the value of entry " + before + "; " + reason + ")");
             out.line("");
         } else {
             shown.print(heading, change, names, sequence -> null);

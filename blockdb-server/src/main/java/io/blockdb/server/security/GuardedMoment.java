@@ -1,6 +1,7 @@
 package io.blockdb.server.security;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
@@ -178,7 +179,10 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
         return moment.diff(from, withoutValues ? query.keysOnly() : query, named.and(id -> mayName(caller, id)));
     }
 
-    /** A reader gets the entries of its tables. An auditor gets all others too, without their values. */
+    /**
+     * A reader gets the entries of its tables. An auditor gets all others too, without their values. The reason of an erasure is
+     * a value of {@code _erasures}, so it needs the right to read that table.
+     */
     @Override
     public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
 
@@ -203,9 +207,21 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
         } else {
             tables.forEach(table -> guard.logRead("activity", table, KeyRange.all()));
         }
-        return moment.activity(
+        ActivityResult result = moment.activity(
                 new ActivityRequest(
                         request.from(), request.to(), request.query().within(tables, readable), request.cursor()),
                 named.and(id -> mayName(caller, id)));
+        return caller.mayRead(ReceiptRights.ERASURES) ? result : withoutReasons(result);
+    }
+
+    private static ActivityResult withoutReasons(ActivityResult result) {
+        ActivityPage page = result.page();
+        List<ActivityPage.Row> rows = page.rows().stream()
+                .map(row -> new ActivityPage.Row(row.ledger(), row.sequence(), row.table(), row.change(), null))
+                .toList();
+        return new ActivityResult(
+                new ActivityPage(rows, page.examined(), page.remaining(), page.reached(), page.gaps()),
+                result.names(),
+                result.cursor());
     }
 }

@@ -83,7 +83,7 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /** The same connection with credentials; null for none. */
-    GrpcClient as(String credentials) {
+    public GrpcClient as(String credentials) {
         return new GrpcClient(channel, credentials, options);
     }
 

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.TreeSet;
 
 /** A client that sends any bytes and shows replies as text, such as {@code [:1, "a", nil]}. */
-final class RespClient implements AutoCloseable {
+public final class RespClient implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 20_000;
 
     private final Socket socket;
@@ -26,7 +26,7 @@ final class RespClient implements AutoCloseable {
         this.in = new BufferedInputStream(socket.getInputStream());
     }
 
-    static RespClient connect(int port) throws IOException {
+    public static RespClient connect(int port) throws IOException {
         return new RespClient(new Socket(InetAddress.getLoopbackAddress(), port));
     }
 
@@ -37,7 +37,7 @@ final class RespClient implements AutoCloseable {
     }
 
     /** Sends commands at once, each as words with spaces between them, and returns their replies with spaces between. */
-    String say(String... commands) throws IOException {
+    public String say(String... commands) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         for (String command : commands) {
             all.writeBytes(encoded(command.split(" ", -1)));
@@ -78,7 +78,7 @@ final class RespClient implements AutoCloseable {
     }
 
     /** The next reply. */
-    String reply() throws IOException {
+    public String reply() throws IOException {
         String line = line();
         String rest = line.substring(1);
         switch (line.charAt(0)) {

@@ -34,6 +34,7 @@ final class ClusterMember implements AutoCloseable {
     private final int raftPort;
     private final Path directory;
     private final Map<String, String> variables = new HashMap<>();
+    private Path server = Path.of(Launched.CLI).resolveSibling("blockdb-server");
     private Process process;
 
     private ClusterMember(String id, int port, int raftPort, Path directory) {
@@ -86,6 +87,11 @@ final class ClusterMember implements AutoCloseable {
         return variables;
     }
 
+    /** Chooses the distribution for its next start. */
+    void install(Path distribution) {
+        server = distribution.resolve("bin/blockdb-server");
+    }
+
     String url() {
         return "http://" + HOST + ":" + port;
     }
@@ -117,9 +123,10 @@ final class ClusterMember implements AutoCloseable {
         launch("--join", HOST + ":" + member.port);
     }
 
-    private void launch(String... arguments) throws IOException {
+    /** Starts the process with further arguments. Without peers, it is a single server. */
+    void launch(String... arguments) throws IOException {
         ProcessBuilder builder = Launched.prepare(
-                        Path.of(Launched.CLI).resolveSibling("blockdb-server").toString(),
+                        server.toString(),
                         "--host",
                         HOST,
                         "--port",

@@ -1,0 +1,314 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.client.Batch;
+import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.Key;
+import io.blockdb.client.Scan;
+import io.blockdb.client.Table;
+import io.blockdb.client.wire.JsonTree;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.testing.Directories;
+import io.blockdb.testing.Together;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** This build takes over the data and the running cluster of the previous release. */
+@Tag("previous-release")
+@Timeout(600)
+final class PreviousReleaseIT {
+    private static final Path CURRENT = Path.of(Launched.CLI).getParent().getParent();
+    private static final String ERASED = "the-erased-address";
+
+    private static final String PAST = """
+            table create people --policy versioned --erasable --erase-after 90d
+            table alter people --erase-after 10y --proved
+            table create invoices --require "total > 0"
+            index create people by_city --field city
+            index create invoices by_number --field number --unique
+            put ada '{"city":"Basel"}' --table people --on-behalf-of ann
+            put ada '{"city":"Bern"}' --table people
+            put bob '{"city":"%s"}' --table people
+            put eve '{"city":"Chur"}' --table people
+            delete eve --table people
+            put i1 '{"number":1,"total":120}' --table invoices
+            hold place case-17 --table people --prefix ada --reason "court order"
+            """.formatted(ERASED);
+
+    /** Commands whose answers show the whole past. */
+    private static final String QUESTIONS = String.join(
+            "\n",
+            "log --output csv",
+            "history ada --table people --output csv",
+            "scan --table people --output csv",
+            "find people --where 'city = \"Bern\"' --output csv",
+            "scan --table _tables --output csv",
+            "history people --table _retention --output csv",
+            "scan --table _indexes --output csv",
+            "hold list --output csv",
+            "erase --list --output csv");
+
+    private static Path previous;
+
+    @TempDir
+    private Path temp;
+
+    private final Map<String, String> acknowledged = new TreeMap<>();
+
+    @BeforeAll
+    static void findThePreviousRelease() throws IOException {
+        previous = Path.of(System.getProperty("blockdb.previous", ""));
+        assertTrue(
+                previous.isAbsolute()
+                        && Files.isExecutable(previous.resolve("bin/blockdb-server"))
+                        && !Files.isSameFile(previous, CURRENT),
+                "Unpack or build the previous release, and give the absolute path of the folder with its bin/ as"
+                        + " -Dblockdb.previous=DISTRIBUTION. .ci/release does both. The property is now '" + previous
+                        + "'");
+    }
+
+    /** Runs a script in the test's folder, with the command line of a release as {@code cli}. Each command must succeed. */
+    private String run(Path release, String script) throws Exception {
+        ProcessBuilder builder = Launched.prepare("/bin/sh", "-exc", "cli() { \"$CLI\" \"$@\"; }\n" + script)
+                .directory(temp.toFile());
+        builder.environment().put("CLI", release.resolve("bin/blockdb-cli").toString());
+        builder.environment().put("HOME", temp.toString());
+        Launched.Outcome outcome = Launched.run(builder);
+        assertEquals(0, outcome.exit(), outcome::toString);
+        return outcome.out();
+    }
+
+    /** Runs commands in one process. */
+    private String session(Path release, String where, String commands) throws Exception {
+        return run(release, "cli " + where + " interactive --bail <<'END'\n" + commands + "\nEND");
+    }
+
+    /** Runs a command of this build in this process. A word that begins with {@code ./} is in the test's folder. */
+    private CliHarness.Result here(int exit, String command) {
+        CliHarness.Result result = new CliHarness(temp.resolve("data"))
+                .set("HOME", temp.toString())
+                .run(Stream.of(command.split(" "))
+                        .map(word -> word.startsWith("./") ? temp.resolve(word).toString() : word)
+                        .toArray(String[]::new));
+        assertEquals(exit, result.exit(), () -> command + ": " + result.out() + result.err());
+        return result;
+    }
+
+    @Test
+    void opensVerifiesAndRestoresItsDatabase() throws Exception {
+        // The small memtable leaves index files of that release.
+        session(
+                previous,
+                "-d data --memtable-size 4KB",
+                PAST
+                        + IntStream.range(0, 100)
+                                .mapToObj(i -> "put key-" + i + " " + "v".repeat(10 * i + 1))
+                                .collect(Collectors.joining("\n")));
+        run(previous, "cli " + erasure("-d ./data", "bob"));
+        run(previous, """
+                cli -d data receipt ada --table people > first.json
+                cli -d data key > first.vkey
+                cli -d data key rotate
+                cli -d data put after rotation
+                cli -d data receipt after > second.json
+                cli -d data evidence --table people --output people.html --yes
+                cli -d data key > all.vkey
+                cli -d data checkpoint > old.note
+                cli -d data backup copy --copy --with-keys
+                """);
+        String past = session(previous, "-d data", QUESTIONS);
+        Stream.of("Basel", "Chur", "request-17", "court order", "rotation")
+                .forEach(text -> assertTrue(past.contains(text), past));
+        backUpContinuously();
+
+        here(0, "check ./first.json --key ./first.vkey");
+        here(0, "check ./second.json --key ./all.vkey");
+        here(0, "check ./people.html --key ./all.vkey");
+        here(0, "-d ./from-copy restore ./copy");
+        here(0, "-d ./from-continuous restore ./continuous --key ./all.vkey");
+        Directories.delete(temp.resolve("from-continuous/keys"));
+        Directories.copy(temp.resolve("data/keys"), temp.resolve("from-continuous/keys"));
+        for (String directory : List.of("data", "from-copy", "from-continuous")) {
+            String in = "-d ./" + directory;
+            here(0, in + " verify --checkpoint ./old.note");
+            assertEquals(past, session(CURRENT, in, QUESTIONS), directory);
+            assertEquals(List.of(), Directories.filesWith(temp.resolve(directory), ERASED));
+            assertRefused("case-17", erasure(in, "ada"));
+            assertRefused("by_number", in + " put i2 {\"number\":1,\"total\":5} --table invoices");
+            assertRefused("total > 0", in + " put i2 {\"number\":2,\"total\":0} --table invoices");
+            here(0, in + " put zoe {} --table people");
+            Files.writeString(
+                    temp.resolve("new.json"),
+                    here(0, in + " receipt zoe --table people").out());
+            run(previous, "cli check new.json --key all.vkey");
+            here(0, in + " verify --checkpoint ./old.note");
+        }
+    }
+
+    /** The command that erases the newest value of a person. */
+    private String erasure(String where, String key) throws IOException {
+        Object sequence = JsonTree.parse(here(0, where + " get " + key + " --table people --output json")
+                        .outBytes())
+                .get("sequence_number");
+        return where + " erase " + key + " --table people --reason request-17 --sequence " + sequence;
+    }
+
+    private void assertRefused(String reason, String command) {
+        String message = here(1, command).err();
+        assertTrue(message.contains(reason), message);
+    }
+
+    private void backUpContinuously() throws Exception {
+        try (ClusterMember server = ClusterMember.prepare(1, temp).get(0)) {
+            Directories.copy(temp.resolve("data"), server.directory());
+            server.install(previous);
+            server.launch("--backup-url", temp.resolve("continuous").toString());
+            server.awaitServing();
+            run(previous, "for try in $(seq 100); do cli backup verify continuous && exit; sleep 1; done; false");
+            server.stop();
+        }
+    }
+
+    @ParameterizedTest(name = "shards: {0}")
+    @ValueSource(ints = {1, 3})
+    void upgradesItsClusterOneMemberAtATime(int shards) throws Exception {
+        List<ClusterMember> members = ClusterMember.prepare(3, temp);
+        try {
+            for (ClusterMember member : members) {
+                member.install(previous);
+                member.variables().put("BLOCKDB_CLUSTER_SHARDS", Integer.toString(shards));
+                // Few commands of the test are repeated, so a busy machine must not cause elections.
+                member.variables().put("BLOCKDB_CLUSTER_ELECTION_TIMEOUT", "3000");
+                member.start(members);
+            }
+            for (ClusterMember member : members) {
+                member.awaitServing();
+            }
+            String first = "--url " + members.get(0).url();
+            write(members);
+            session(previous, first, PAST.replace(" --unique", shards == 1 ? " --unique" : ""));
+            run(previous, "cli " + erasure(first, "bob"));
+            run(previous, "cli %1$s receipt ada --table people > old.json; cli %1$s key > all.vkey".formatted(first));
+
+            for (ClusterMember member : members) {
+                upgradeDuringWrites(member, members);
+                write(members);
+                run(
+                        CURRENT,
+                        "cli --url " + member.url()
+                                + " table create people --policy versioned --erasable --erase-after 90d");
+                checkEachHasEverything(members, shards);
+            }
+
+            here(0, "check ./old.json --key ./all.vkey");
+            Files.writeString(
+                    temp.resolve("new.json"),
+                    here(0, first + " receipt ada --table people").out());
+            run(previous, "cli check new.json --key all.vkey");
+            stopAndCompareLedgers(members);
+        } finally {
+            members.forEach(ClusterMember::close);
+        }
+    }
+
+    private void upgradeDuringWrites(ClusterMember member, List<ClusterMember> all) throws Exception {
+        FutureTask<Void> upgrade = new FutureTask<>(() -> {
+            member.stop();
+            member.install(CURRENT);
+            member.start(all);
+            member.awaitServing();
+            return null;
+        });
+        Thread upgrading = new Thread(upgrade, "upgrade of " + member.id());
+        upgrading.start();
+        try {
+            do {
+                write(all.stream().filter(other -> !other.equals(member)).toList());
+                upgrading.join(200);
+            } while (upgrading.isAlive());
+        } finally {
+            upgrading.join();
+        }
+        upgrade.get();
+    }
+
+    /** Does through each member what an application does at its start. With shards, most of the batches span several. */
+    private void write(List<ClusterMember> members) {
+        for (ClusterMember member : members) {
+            try (BlockDbClient client = member.client()) {
+                client.createTable(new Table("orders", Table.Policy.WRITE_ONCE, true));
+                List<String> keys = IntStream.range(0, 3)
+                        .mapToObj(i -> "order-" + (acknowledged.size() + i))
+                        .toList();
+                Batch batch = new Batch();
+                keys.forEach(key -> batch.put(Key.of("orders", key), "value of " + key));
+                client.write(batch);
+                keys.forEach(key -> acknowledged.put(key, "value of " + key));
+            }
+        }
+    }
+
+    private void checkEachHasEverything(List<ClusterMember> members, int shards) throws IOException {
+        for (ClusterMember member : members) {
+            try (BlockDbClient client = member.client()) {
+                Map<String, String> stored = new TreeMap<>();
+                client.scan(Scan.of("orders"))
+                        .forEach(row -> stored.put(row.key().text(), row.text()));
+                assertEquals(acknowledged, stored, member.id());
+                assertEquals(shards, checkpoints(member).size());
+                assertEquals(
+                        Duration.ofDays(3653),
+                        client.admin().retentionRules().get("people").eraseAfter(),
+                        "a repeated create has undone the alter");
+            }
+        }
+    }
+
+    /** The member's newest checkpoint of each ledger, checked with the keys that the previous release has handed out. */
+    private List<String> checkpoints(ClusterMember member) throws IOException {
+        try (BlockDbClient client = BlockDbClient.builder(member.url())
+                .retryFor(Duration.ofMinutes(1))
+                .verifierKeys(Files.readString(temp.resolve("all.vkey")))
+                .build()) {
+            return client.checkpoints().stream().map(Checkpoint::note).toList();
+        }
+    }
+
+    /** Each member's files must have the history that every member has signed, and that of the old receipt. */
+    private void stopAndCompareLedgers(List<ClusterMember> members) throws Exception {
+        List<String> notes = new ArrayList<>(List.of((String)
+                JsonTree.parse(Files.readAllBytes(temp.resolve("old.json"))).get("checkpoint")));
+        for (ClusterMember member : members) {
+            notes.addAll(checkpoints(member));
+        }
+        StringBuilder options = new StringBuilder();
+        for (int i = 0; i < notes.size(); i++) {
+            Files.writeString(temp.resolve(i + ".note"), notes.get(i));
+            options.append(" --checkpoint ./").append(i).append(".note");
+        }
+        // A read makes a member apply all that was signed.
+        members.forEach(member -> here(0, "--url " + member.url() + " scan --table orders --count"));
+        Together.close(
+                members.stream().<AutoCloseable>map(member -> member::stop).toList());
+        members.forEach(member -> here(0, "-d ./" + member.id() + " verify" + options));
+    }
+}

@@ -63,12 +63,6 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- No logger: standard output is for results, and standard error for messages to the user. -->
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-nop</artifactId>
-      <scope>runtime</scope>
-    </dependency>
 
     <!-- Last on the class path, because most commands need none of its jars. -->
     <dependency>

@@ -22,6 +22,7 @@ public final class Main {
 
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] args) {
+        disableLogging();
         Streams streams = new Streams(
                 new BufferedInputStream(new FileInputStream(FileDescriptor.in)),
                 new FileOutputStream(FileDescriptor.out),
@@ -40,6 +41,15 @@ public final class Main {
         int code = new Cli(session).runProcess(Windows.IS_HOST ? WindowsArguments.orElse(args) : args);
         lineEnd.needed = false;
         System.exit(code);
+    }
+
+    /**
+     * Standard output is for results, and standard error for messages to the user. This provider is part of slf4j-api. A jar with
+     * another one would lie beside the server's Logback, and SLF4J would warn every program that uses {@code lib/*}.
+     */
+    private static void disableLogging() {
+        System.getProperties().putIfAbsent("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+        System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
     }
 
     /**

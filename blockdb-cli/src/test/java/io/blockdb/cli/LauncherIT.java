@@ -68,30 +68,51 @@ final class LauncherIT {
     void aProgramWithAllJarsLogsOnlyIfItConfiguresLogback() throws Exception {
         Path program = Files.writeString(temp.resolve("Logs.java"), """
                 class Logs {
-                    public static void main(String[] words) {
-                        org.slf4j.LoggerFactory.getLogger("io.blockdb").warn("logged");
+                    public static void main(String[] words) throws Exception {
+                        var directory = java.nio.file.Path.of(words[0]);
+                        try (var db = io.blockdb.db.BlockDb.open(directory, io.blockdb.db.Options.defaults())) {
+                            db.put(new byte[] {1}, new byte[] {2});
+                        }
+                        org.slf4j.LoggerFactory.getLogger("shop").warn("logged");
+                        System.out.print(" debug=" + org.slf4j.LoggerFactory.getLogger("shop").isDebugEnabled());
                     }
                 }""");
         String[] command = {
             JDK.resolve("bin/java").toString(),
             "-XX:TieredStopAtLevel=1",
-            "-Dslf4j.provider=ch.qos.logback.classic.spi.LogbackServiceProvider",
             "-cp",
             DISTRIBUTION + "/lib/*:" + temp,
-            program.toString()
+            program.toString(),
+            temp.resolve("data").toString()
         };
         Outcome silent = run(Map.of(), command);
         assertEquals(0, silent.exit, silent.err);
-        assertEquals("", silent.out);
+        assertEquals(" debug=false", silent.out);
+        // Newer JDKs warn about libraries that use Unsafe.
+        assertEquals("", silent.err.replaceAll("(?m)^WARNING: .*$", "").strip());
 
         Files.writeString(temp.resolve("logback.xml"), """
                 <configuration>
                   <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
                     <encoder><pattern>%msg</pattern></encoder>
                   </appender>
-                  <root><appender-ref ref="out"/></root>
+                  <logger name="shop"><appender-ref ref="out"/></logger>
                 </configuration>""");
-        assertEquals("logged", run(Map.of(), command).out);
+        assertEquals("logged debug=true", run(Map.of(), command).out);
+    }
+
+    @Test
+    void aCommandThatOpensADatabaseLogsNothing() throws Exception {
+        assertEquals(
+                new Outcome(0, "Successfully stored key-value pair\n", ""),
+                run(
+                        environment(),
+                        launcher(DISTRIBUTION).toString(),
+                        "-d",
+                        temp.resolve("data").toString(),
+                        "put",
+                        "k",
+                        "v"));
     }
 
     @Test

@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.ServiceLoader;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.spi.SLF4JServiceProvider;
 
 final class ManualPagesTest {
     @TempDir
@@ -53,5 +55,11 @@ final class ManualPagesTest {
         String get = Files.readString(once.resolve("blockdb-cli-get.1"));
         assertTrue(get.startsWith(".TH \"BLOCKDB\\-CLI\\-GET\" \"1\" \"\" \"BlockDB 1.2.3\" \"BlockDB\"\n"), get);
         assertTrue(get.contains("\n.TP\n\\fB\\-\\-at\\fP \\fIHEIGHT\\fP\n"), get);
+    }
+
+    /** The build writes the manual pages with the class path of the tests. SLF4J warns unless that has exactly one provider. */
+    @Test
+    void theBuildHasOneLoggingProvider() {
+        assertEquals(1, ServiceLoader.load(SLF4JServiceProvider.class).stream().count());
     }
 }

@@ -55,17 +55,17 @@ final class PreviousReleaseIT {
             """.formatted(ERASED);
 
     /** Commands whose answers show the whole past. */
-    private static final String QUESTIONS = String.join(
-            "\n",
-            "log --output csv",
-            "history ada --table people --output csv",
-            "scan --table people --output csv",
-            "find people --where 'city = \"Bern\"' --output csv",
-            "scan --table _tables --output csv",
-            "history people --table _retention --output csv",
-            "scan --table _indexes --output csv",
-            "hold list --output csv",
-            "erase --list --output csv");
+    private static final String QUESTIONS = """
+            log --output csv
+            history ada --table people --output csv
+            scan --table people --output csv
+            find people --where 'city = "Bern"' --output csv
+            scan --table _tables --output csv
+            history people --table _retention --output csv
+            scan --table _indexes --output csv
+            hold list --output csv
+            erase --list --output csv
+            """;
 
     private static Path previous;
 

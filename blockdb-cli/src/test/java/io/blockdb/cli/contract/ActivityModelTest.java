@@ -277,7 +277,7 @@ class ActivityModelTest {
                 assertEquals(
                         viewer.audits ? "app" : null,
                         result.names().get(row.event().author()));
-                assertEquals(row.change().kind() == Kind.ERASED ? "asked for" : null, row.reason());
+                assertEquals(viewer.audits && row.change().kind() == Kind.ERASED ? "asked for" : null, row.reason());
                 time = row.event().timestamp();
                 RecordChange change = row.change();
                 lines.addFirst(row.table()

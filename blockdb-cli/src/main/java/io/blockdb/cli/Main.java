@@ -44,12 +44,11 @@ public final class Main {
     }
 
     /**
-     * Standard output is for results, and standard error for messages to the user. This provider is part of slf4j-api. A jar with
-     * another one would lie beside the server's Logback, and SLF4J would warn every program that uses {@code lib/*}.
+     * Standard output is for results, and standard error for messages to the user. So the class path has no provider of SLF4J,
+     * and this hides its warning about that. Naming a silent provider instead would load the slow {@code java.util.Formatter}.
      */
     private static void disableLogging() {
-        System.getProperties().putIfAbsent("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
-        System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
+        System.getProperties().putIfAbsent("slf4j.internal.verbosity", "ERROR");
     }
 
     /**

@@ -78,6 +78,23 @@ class RemoteTest {
     }
 
     @Test
+    void anOlderServerIsSentNeitherAnotherRuleNorAKeepThatItWouldRefuse() {
+        server.json(200, VERSIONS.replace("false", "true,'declared':true,'erase_after':'2y','require':'n>=0'"));
+        server.json(201, COMMIT);
+        String command =
+                "table create v --policy versioned --erasable --keep 5y --erase-after 6y --require n>0 -o json";
+        CliHarness.Result result = cli.run(command.split(" ", -1));
+        assertTrue(
+                result.out()
+                        .endsWith("\"created\":false,\"applied\":[],\"differences\":"
+                                + "{\"erase_after\":\"2y\",\"keep\":\"off\",\"require\":\"n>=0\"}}\n"),
+                result.out() + result.err());
+        assertEquals(
+                "POST /api/v1/tables {\"name\":\"v\",\"policy\":\"versioned\",\"erasable\":true}",
+                server.last().toString());
+    }
+
+    @Test
     void conditionsAreSentWithTheOperation() {
         server.json(201, COMMIT);
         cli.run("put", "k", "v", "--if-sequence", "17").done();

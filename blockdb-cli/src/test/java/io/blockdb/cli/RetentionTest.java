@@ -51,6 +51,31 @@ class RetentionTest {
     }
 
     @Test
+    void aCreateWarnsIfValuesAreErasedWithinItsKeep() {
+        done("table create t --erasable --keep 1y --erase-after 2y");
+        String longer = "table create t --erasable --keep 10y --erase-after 11y";
+        CliHarness.Result result = cli.run(longer.split(" ", -1));
+        assertEquals(ExitCode.DONE, result.exit(), result::err);
+        assertTrue(result.err().contains("values are still erased after 2y"), result::err);
+
+        says(ExitCode.DONE, "", result.err().replaceAll("(?s).* run: ", "").strip());
+        assertEquals("Table t already exists\n", done(longer));
+        assertEquals(
+                "Table t already exists. Its --erase-after stays '11y'. Its --keep stays '10y'."
+                        + " Only 'table alter' changes a table, and --keep can only grow\n",
+                done("table create t --erasable --keep 1y --erase-after 2y"));
+    }
+
+    @Test
+    void aCreateKeepsThePeriodsOfATableThatWasOnlyWrittenTo() {
+        done("put k v -t t");
+        done("table alter t --keep 5y --erase-after off");
+        assertTrue(done("table create t --erasable --keep 60d --erase-after 90d --output json")
+                .endsWith("\"applied\":[],\"differences\":{\"erase_after\":\"off\",\"keep\":\"5y\"}}\n"));
+        assertFalse(done("table list --output csv").contains("90d"));
+    }
+
+    @Test
     void onlyWhatIsOldAndNotHeldIsErased() throws IOException {
         Environment real = Environment.system();
         Environment past = new Environment(real.fileSystem(), () -> 1_000_000_000_000_000L, real.randomness());
@@ -63,7 +88,7 @@ class RetentionTest {
         cli.terminals("012").input("n\n");
         says(ExitCode.NO, "Due now in table 't': 2 values", "table alter t --erase-after 20y");
         assertEquals(
-                "Table t already exists. Applied --keep. Its --erase-after stays 'off'. Use 'table alter' to change a table\n",
+                "Table t already exists. Applied --keep. Its --erase-after stays 'off'. Only 'table alter' changes a table\n",
                 done("table create t --erasable --keep 1y --erase-after 20y"));
         done("table create p --proved");
         done("table alter p --proved=off");

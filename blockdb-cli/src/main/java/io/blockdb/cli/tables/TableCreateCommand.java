@@ -6,6 +6,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.trust.ProvedRead;
 import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableCreation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.service.TableDefinitions;
@@ -102,6 +103,7 @@ final class TableCreateCommand extends SentenceCommand {
             return answer;
         });
         TableChangePrinter.print(out(), format, sentence(creation), name, creation);
+        warnOfEarlyErasure(creation.differences().get("erase_after"));
         return ExitCode.DONE;
     }
 
@@ -112,12 +114,28 @@ final class TableCreateCommand extends SentenceCommand {
             creation.applied().forEach(property -> text.append(". Applied --").append(property));
         }
         creation.differences()
-                .forEach((property, value) ->
-                        text.append(". Its --%s stays '%s'".formatted(property.replace('_', '-'), value)));
+                .forEach((property, value) -> text.append(". Its --%s stays '%s'"
+                        .formatted(property.replace('_', '-'), property.equals("proved") ? "off" : value)));
         if (!creation.differences().isEmpty()) {
-            text.append(". Use 'table alter' to change a table");
+            text.append(". Only 'table alter' changes a table");
+            text.append(creation.differences().containsKey("keep") ? ", and --keep can only grow" : "");
         }
         return Text.printable(text.toString());
+    }
+
+    /** @param own the table's {@code erase_after} if it is not as asked, or null */
+    private void warnOfEarlyErasure(@Nullable String own) {
+        Duration keep = retention.keep();
+        Duration period = own == null ? Duration.ZERO : RetentionRule.period(own);
+        if (keep != null && !period.isZero() && period.compareTo(keep) < 0) {
+            String asked = RetentionRule.text(keep);
+            String room = RetentionRule.text(Objects.requireNonNull(retention.eraseAfter()));
+            session()
+                    .messages()
+                    .warning("values are still erased after " + own + ", although you asked to keep them for " + asked
+                            + ". To keep them, run: table alter " + name + " --keep " + asked + " --erase-after "
+                            + room);
+        }
     }
 
     private TablePolicy policy(@Nullable String written) {

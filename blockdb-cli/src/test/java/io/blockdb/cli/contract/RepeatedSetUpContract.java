@@ -66,6 +66,18 @@ public abstract class RepeatedSetUpContract {
     }
 
     @Test
+    void aKeepThatContradictsTheTablesPeriodIsRefused() throws IOException {
+        TableName table = TableName.of("contradicted");
+        create(table, "1d", "2d", false, "");
+        Operation.CreateTable same = new Operation.CreateTable(table, TablePolicy.WRITE_ONCE, true);
+        RefusedException refused = assertThrows(
+                RefusedException.class,
+                () -> store().createTable(TableDefinitions.create(same, period("1y"), null, false), ""));
+        assertEquals(RefusedException.Reason.RETENTION_CONFLICT, refused.reason());
+        assertTable(table, "1d", "2d", false, "");
+    }
+
+    @Test
     void anExistingTableGetsOnlyALongerKeepAndItsFirstProofs() throws IOException {
         TableName table = TableName.of("extended");
         create(table, "off", "off", false, "");

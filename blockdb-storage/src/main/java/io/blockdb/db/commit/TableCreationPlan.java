@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch cannot have a condition on a table's properties. Its only guard is {@link Operation.CreateTable}, which has
  * the batch refused if the table was created meanwhile. So {@code erase_after} and a rule are proposed only together with
  * it. An existing table gets only a longer {@code keep}, which no alter can have shortened, and its first proofs.
+ *
+ * <p>A table that was only written to is not created yet, but an alter can have given it periods or a rule. It keeps these.
  */
 public final class TableCreationPlan {
     private final Operation.CreateTable create;
@@ -47,7 +49,7 @@ public final class TableCreationPlan {
         }
         for (Operation property : asked.subList(1, asked.size())) {
             if (property instanceof Operation.SetRetention set) {
-                planRetention(set, RetentionTable.parse(view.get(SystemTables.RETENTION, key)));
+                planRetention(set, view.get(SystemTables.RETENTION, key));
             } else if (property instanceof Operation.SetProved set) {
                 planProofs(set, view.get(SystemTables.STATE, key));
             } else if (property instanceof Operation.SetRule set) {
@@ -58,27 +60,33 @@ public final class TableCreationPlan {
         }
     }
 
-    private void planRetention(Operation.SetRetention set, RetentionRule current) {
+    private void planRetention(Operation.SetRetention set, byte @Nullable [] stored) throws IOException {
+        RetentionRule current = RetentionTable.parse(stored);
+        long eraseAfter = UNCHANGED;
+        boolean withheld = false;
+        if (set.eraseAfter() != UNCHANGED
+                && set.eraseAfter() != current.eraseAfter().toSeconds()) {
+            withheld = exists || stored != null;
+            if (withheld) {
+                differences.put("erase_after", RetentionRule.text(current.eraseAfter()));
+            } else {
+                eraseAfter = set.eraseAfter();
+            }
+        }
         long keep = UNCHANGED;
         if (set.keep() != UNCHANGED && set.keep() != current.keep().toSeconds()) {
             boolean fits = current.eraseAfter().isZero()
                     || set.keep() <= current.eraseAfter().toSeconds();
-            if (fits && set.keep() > current.keep().toSeconds()) {
+            // The ledger refuses a keep that does not fit. That is right unless the call has asked for room too.
+            if (set.keep() > current.keep().toSeconds() && (fits || !withheld)) {
                 keep = set.keep();
                 applied.add("keep");
             } else {
                 differences.put("keep", RetentionRule.text(current.keep()));
             }
         }
-        long eraseAfter = UNCHANGED;
-        if (set.eraseAfter() != UNCHANGED
-                && set.eraseAfter() != current.eraseAfter().toSeconds()) {
-            if (exists) {
-                differences.put("erase_after", RetentionRule.text(current.eraseAfter()));
-            } else {
-                eraseAfter = set.eraseAfter();
-                applied.add("erase_after");
-            }
+        if (eraseAfter != UNCHANGED) {
+            applied.add("erase_after");
         }
         if (keep != UNCHANGED || eraseAfter != UNCHANGED) {
             changes.add(new Operation.SetRetention(set.table(), keep, eraseAfter));
@@ -94,7 +102,6 @@ public final class TableCreationPlan {
         }
     }
 
-    /** A table that was only written to can have a rule too. */
     private void planRule(Operation.SetRule set, byte @Nullable [] stored) throws IOException {
         String current = RulesTable.condition(stored);
         if (!exists && stored == null) {

@@ -17,7 +17,6 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.Operation;
-import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableCreation;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.Moment;
@@ -165,36 +164,10 @@ public final class RemoteStore implements Store {
 
     @Override
     public TableCreation createTable(List<Operation> definitions, String author) throws IOException {
-        List<Operation> sent = new ArrayList<>();
-        Map<String, String> differences = new HashMap<>();
-        for (Operation definition : definitions) {
-            sent.add(definition instanceof Operation.SetRetention set ? sendable(set, differences) : definition);
-        }
-        return execute(AdminCalls.defineTable(sent).map(answer -> {
-            Commit commit = AdminCalls.commit(answer);
-            if (answer.has("differences")) {
-                answer.object("differences").asMap().forEach((name, value) -> differences.put(name, value.toString()));
-            }
-            boolean created = answer.has("created") ? answer.isTrue("created") : !commit.existing();
-            return new TableCreation(commit, created, answer.items("applied", String.class), differences);
-        }));
-    }
-
-    /** Leaves out another {@code erase_after} for a table that exists, because a server of 0.3.0 would apply it. */
-    private Operation sendable(Operation.SetRetention set, Map<String, String> differences) throws IOException {
-        if (set.eraseAfter() == Operation.SetRetention.UNCHANGED) {
-            return set;
-        }
-        for (Moment.Table table : execute(EntryCalls.tables(null, false)).tables()) {
-            Duration current = table.retention().eraseAfter();
-            if (table.info().name().equals(set.table())
-                    && table.info().declared()
-                    && current.toSeconds() != set.eraseAfter()) {
-                differences.put("erase_after", RetentionRule.text(current));
-                return new Operation.SetRetention(set.table(), set.keep(), Operation.SetRetention.UNCHANGED);
-            }
-        }
-        return set;
+        CreateTableRequest request = definitions.size() == 1
+                ? new CreateTableRequest(definitions)
+                : new CreateTableRequest(definitions, execute(EntryCalls.tables(null, false)));
+        return execute(request.call());
     }
 
     @Override

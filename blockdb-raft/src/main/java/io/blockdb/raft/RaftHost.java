@@ -44,6 +44,7 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
@@ -228,6 +229,11 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
     /** All replicas. */
     Collection<RaftMember> members() {
         return members.values();
+    }
+
+    /** Whether this server's replica of shard 0 lists an id as a voter. */
+    boolean votesInCluster(RaftPeer server) {
+        return Objects.requireNonNull(members.get(0)).group().peers().contains(server);
     }
 
     /** Whether all members of the cluster are upgraded, as {@code RulesVersionGate.isOpen}. */

@@ -131,7 +131,14 @@ public final class RaftMember implements AutoCloseable {
         this.reads =
                 new LinearizableReads(group, channels, proposer, config.times().election());
         this.membership = new Membership(
-                group, channels, peerDirectory, gate, config.peers(), proposer::proposeNothing, keys::retire);
+                group,
+                channels,
+                peerDirectory,
+                gate,
+                config.peers(),
+                host::votesInCluster,
+                proposer::proposeNothing,
+                keys::retire);
         this.failover = new FastFailover(group, channels, workers);
         this.forwarder = new RequestForwarder(group, channels, peerDirectory);
         this.snapshotInstaller =

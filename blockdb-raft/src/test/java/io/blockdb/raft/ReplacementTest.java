@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.LedgerKey;
 import io.blockdb.raft.group.GroupMembers;
+import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberStatus;
 import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.raft.group.MembershipChange;
@@ -17,6 +18,7 @@ import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.placement.ClusterTopology;
+import io.blockdb.raft.placement.Placement;
 import io.blockdb.raft.placement.RebalanceMove;
 import io.blockdb.testing.Together;
 import java.io.IOException;
@@ -195,6 +197,25 @@ final class ReplacementTest {
         assertArrayEquals(bytes("v"), members.database("c").get(bytes("before")));
     }
 
+    @Test
+    @Tag("full")
+    void aServerThatWasTakenBackCanMoveBeforeItHasCaughtUp() throws IOException {
+        form("a", "b", "c");
+        members.makeLeader("a");
+        members.member("a").remove("c");
+        RaftMember c = members.member("c");
+        await(c::waitingFor, reason -> reason.contains("takes it back"));
+        block(0);
+        c.joiner().invite(members.address("a"));
+        await("c has entered the group", () -> c.group().id() != null);
+        members.stop("c");
+        unblock();
+
+        members.drawPort("c");
+        joinThroughA();
+        assertArrayEquals(bytes("v"), members.database("c").get(bytes("before")));
+    }
+
     /** The election timers never end, so a keeps the lead without a majority. */
     @Test
     void theOldIdStaysIfTheReplacementCannotWork() throws IOException {
@@ -300,6 +321,32 @@ final class ReplacementTest {
         startShards("c");
         await(sharded.get("c").held(1)::waitingFor, reason -> reason.isEmpty() || reason.contains("to assign shard 1"));
         assertEquals(Set.of("a", "b"), a.held(1).group().names());
+    }
+
+    /** The old machine has lost its vote only in shard 0. It still leads shard 1, and follows in shard 2. */
+    @Test
+    @Tag("full")
+    void anOldMachineThatRunsDoesNotKeepItsShards() throws IOException {
+        ShardedMember a = formShards(new ShardSettings(3, 3, 0), "a", "b", "c");
+        Placement placement = a.topology().placement(a.layout());
+        String name = placement.leader(1);
+        ReplicationGroup cluster = sharded.get(placement.leader(0)).held(0).group();
+        members.drawPort(name);
+        GroupMembers before = cluster.committedMembers();
+        cluster.setMembers(before, before.withVacancy(before.find(name), members.address(name)));
+
+        try (ShardedMember old = sharded.remove(name)) {
+            MemberConfig config = members.config(name, members.peersOf(name), false);
+            ShardedMember successor = new ShardedMember(config.at(root.resolve("new"), config.options()), settings);
+            sharded.put(name, successor);
+            successor.start();
+            awaitBalance();
+            for (int shard = 0; shard < successor.count(); shard++) {
+                assertTrue(successor.held(shard).group().listsSelf());
+                assertEquals(3, successor.held(shard).group().peers().size());
+            }
+            await(old.held(0)::waitingFor, reason -> reason.contains("delete its directory"));
+        }
     }
 
     /** In shard 1, the new id of c displaces two: its own old one, and that of d, whose address it has taken. */

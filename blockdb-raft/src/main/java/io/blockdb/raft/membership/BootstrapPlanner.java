@@ -81,7 +81,8 @@ public final class BootstrapPlanner {
                             : FormerCluster.refusal(member));
         }
         if (!silent.isEmpty()) {
-            return new Step.Wait("waiting for " + String.join(", ", silent) + " to answer");
+            return new Step.Wait("waiting for " + String.join(", ", silent)
+                    + " to answer. If the members have moved, start this server with --join and the address of one");
         }
         if (joins) {
             return new Step.Wait(

@@ -310,7 +310,8 @@ public final class GroupJoiner {
         }
         if (Files.exists(removed)) {
             return new BootstrapPlanner.Step.Wait(
-                    "this server was removed from the cluster; 'cluster add' takes it back");
+                    "this server was removed from the cluster; 'cluster add' takes it back. If another server has"
+                            + " replaced it, stop this one and delete its directory");
         }
         PeerIdLifecycle peerIdLifecycle = host.files().incarnation();
         if (config.peers().isEmpty() && !peerIdLifecycle.mayFormAlone() && !Files.exists(forming)) {
@@ -450,6 +451,8 @@ public final class GroupJoiner {
         DurableFile.delete(forming);
         DurableFile.delete(directory.resolve(SnapshotInstaller.MARK));
         DurableFile.replace(entering, new byte[0]);
+        // The leader may list this server from now on, and would refuse to invite it again.
+        DurableFile.delete(removed);
         group.enter(RaftGroup.valueOf(id));
     }
 

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -51,11 +52,13 @@ public final class Membership {
     private final PeerDirectory peerDirectory;
     private final RulesVersionGate gate;
     private final List<String> founders;
+    private final Predicate<RaftPeer> inCluster;
     private final Supplier<CompletableFuture<Void>> current;
     private final Consumer<String> removed;
 
     /**
      * @param founders Raft addresses of the servers that this one was told to form the cluster with
+     * @param inCluster whether an id votes in shard 0, as far as this server knows
      * @param current completes once this member knows everything that was committed before
      * @param removed gets the name of each member that this one has removed as the leader
      */
@@ -65,6 +68,7 @@ public final class Membership {
             PeerDirectory peerDirectory,
             RulesVersionGate gate,
             List<String> founders,
+            Predicate<RaftPeer> inCluster,
             Supplier<CompletableFuture<Void>> current,
             Consumer<String> removed) {
         this.group = group;
@@ -72,6 +76,7 @@ public final class Membership {
         this.peerDirectory = peerDirectory;
         this.gate = gate;
         this.founders = founders;
+        this.inCluster = inCluster;
         this.current = current;
         this.removed = removed;
     }
@@ -332,15 +337,20 @@ public final class Membership {
         if (votes) {
             requireMajorityWithout(members.voters(), known);
         }
-        if (group.isSelf(known)) {
-            transferLeadership(true);
-            throw new IOException("'" + nodeId + "' has handed over the lead");
-        }
+        handOverIfSelf(known);
         group.setMembers(members, members.without(nodeId));
         if (votes) {
             notifyRemoved(known);
         }
         removed.accept(nodeId);
+    }
+
+    /** A leader does not take its own vote away. The request is repeated at the next leader. */
+    private void handOverIfSelf(RaftPeer leaving) throws IOException {
+        if (group.isSelf(leaving)) {
+            transferLeadership(true);
+            throw new IOException("'" + Voter.nameOf(leaving.getId()) + "' has handed over the lead");
+        }
     }
 
     /**
@@ -365,6 +375,7 @@ public final class Membership {
         for (RaftPeer voter : before.voters()) {
             if (voter.equals(known) || voter.getAddress().equals(change.raftAddress())) {
                 requireMajorityWithout(members.voters(), voter);
+                handOverIfSelf(voter);
                 GroupMembers next = members.withVacancy(voter, change.raftAddress());
                 group.setMembers(members, next);
                 members = next;
@@ -404,15 +415,19 @@ public final class Membership {
         }
     }
 
-    /** A name is free if no other server answers to it. */
+    /**
+     * A name is free if no other server answers to it. A shard follows the cluster, so there an id that the cluster has given up
+     * is gone, even if its machine has returned.
+     */
     private void requireGone(@Nullable RaftPeer known, MembershipChange change) throws MemberRefusedException {
-        if (known == null) {
+        if (known == null || (group.shard() > 0 && !inCluster.test(known))) {
             return;
         }
         boolean elsewhere = !known.getAddress().equals(change.raftAddress());
         if (group.isSelf(known) || (elsewhere && peerDirectory.fetchInfo(known) != null)) {
             throw new MemberRefusedException("'" + change.nodeId() + "' is a member already, at " + known.getAddress()
-                    + "; give this server another --cluster-id");
+                    + "; stop this server, and give it another --cluster-id. Otherwise it replaces that member as soon"
+                    + " as that one is down");
         }
     }
 

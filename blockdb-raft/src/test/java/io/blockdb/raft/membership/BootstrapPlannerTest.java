@@ -63,8 +63,9 @@ class BootstrapPlannerTest {
 
     @Test
     void waitsForSilentPeersBecauseTheyMayHoldTheLedger() throws IOException {
-        assertEquals("waiting for first:1 to answer", wait(decide(empty("a"), false, null, empty("c"))));
-        assertEquals("waiting for first:1, second:1 to answer", wait(decide(empty("a"), false, null, null)));
+        String advice = ". If the members have moved, start this server with --join and the address of one";
+        assertEquals("waiting for first:1 to answer" + advice, wait(decide(empty("a"), false, null, empty("c"))));
+        assertEquals("waiting for first:1, second:1 to answer" + advice, wait(decide(empty("a"), false, null, null)));
     }
 
     @Test

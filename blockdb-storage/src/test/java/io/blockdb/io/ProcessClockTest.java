@@ -119,12 +119,16 @@ class ProcessClockTest {
         assertEquals(machine.real, interrupted.micros());
     }
 
+    /** The machine may have been paused since this JVM started, so the clock of the process may be ignoring a jump. */
     @Test
     void theMachinesOwnClocksAgree() throws IOException {
         Environment.Clock system = Environment.system().clock();
-        assertEquals(0, system.jumpMicros());
-        assertTrue(Math.abs(system.instant().getEpochSecond() - System.currentTimeMillis() / 1000) < 60);
-        long before = system.nanos();
-        assertTrue(system.nanos() - before >= 0);
+        long withJump = system.jumpMicros() + system.micros();
+        assertTrue(Math.abs(withJump - System.currentTimeMillis() * 1000) < MINUTE);
+        assertEquals(0, new ProcessClock(MachineClocks.SYSTEM).jumpMicros());
+
+        long before = System.nanoTime();
+        long nanos = system.nanos();
+        assertTrue(nanos - before >= 0 && System.nanoTime() - nanos >= 0);
     }
 }

@@ -85,7 +85,7 @@ class TamperTest {
             boolean flipped = what.startsWith("byte");
             boolean named = report.failures().stream()
                     .anyMatch(failure -> Arrays.stream(files)
-                            .anyMatch(file -> flipped ? file.endsWith(failure.file()) : isNamed(failure.file(), file)));
+                            .anyMatch(file -> flipped ? file.endsWith(failure.file()) : isNamed(failure, file)));
             assertTrue(named, () -> "verify blames " + report);
         } catch (IOException | RuntimeException | AssertionError e) {
             throw new AssertionError(what + " " + Arrays.toString(files) + ": " + e.getMessage(), e);
@@ -94,9 +94,13 @@ class TamperTest {
 
     /**
      * Whether a failure names the file or its directory. If a whole file was exchanged, the failure is that its
-     * neighbours do not fit.
+     * neighbours do not fit. A HEAD has no id of its ledger, so that of a longer one looks like a cut, and the message names it.
      */
-    private static boolean isNamed(String named, Path file) {
+    private static boolean isNamed(VerifyReport.Failure failure, Path file) {
+        String named = failure.file();
+        if (file.endsWith("ledger/HEAD") && failure.toString().contains("cut short: ledger/HEAD records more blocks")) {
+            return true;
+        }
         boolean whole = named.startsWith("ledger/") && file.toString().endsWith(".seg");
         return file.endsWith(named) || whole || (named.startsWith("index/") && file.endsWith("MANIFEST"));
     }

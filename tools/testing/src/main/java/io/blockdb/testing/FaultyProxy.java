@@ -101,8 +101,8 @@ public final class FaultyProxy implements AutoCloseable {
     private byte[] forward(CharSequence head, byte[] body, int bytes) throws IOException {
         try (Socket server = new Socket(InetAddress.getLoopbackAddress(), target)) {
             server.setTcpNoDelay(true);
-            server.getOutputStream().write(head.toString().getBytes(ISO_8859_1));
-            server.getOutputStream().write(body, 0, bytes);
+            // One write: a server may refuse after the head, and would reset the connection if the body came later.
+            server.getOutputStream().write((head + new String(body, 0, bytes, ISO_8859_1)).getBytes(ISO_8859_1));
             if (bytes < body.length) {
                 server.shutdownOutput();
             }

@@ -30,9 +30,6 @@ import org.slf4j.LoggerFactory;
 public final class ErasureExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(ErasureExecutor.class);
 
-    /** The most erasures in one step. Each segment is synced once per step, and the manifest is written once. */
-    private static final int TOGETHER_MAX = 1000;
-
     private final Ledger ledger;
     private final ErasureQueue queue;
 
@@ -45,7 +42,7 @@ public final class ErasureExecutor {
      * Carries out some due erasures. Returns the end of the entries that are synced for it, or -1 if nothing is due.
      */
     public long step() throws IOException {
-        List<Long> due = queue.due(TOGETHER_MAX);
+        List<Long> due = queue.isGathering() ? List.of() : queue.due(ErasureQueue.STEP_MAX);
         // This thread also flushes, so it does not wait while a segment is thinned.
         if (due.isEmpty() || !queue.overwriteLock().tryLock()) {
             return -1;

@@ -23,8 +23,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class ErasureQueue {
-    /** Marks a missing value that no entry erases yet. */
-    private static final long NOT_YET = Long.MAX_VALUE;
+    /**
+     * The most erasures that are carried out together. Each takes about 50 bytes of the heap meanwhile. A large index of
+     * fields is rewritten almost whole for any step, so small steps would fall behind.
+     */
+    public static final int STEP_MAX =
+            (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() >> 10);
 
     /** Sequences of entries in {@code _erasures}. While the index is rebuilt, these are all that the ledger has. */
     @GuardedBy("this")
@@ -34,12 +38,20 @@ public final class ErasureQueue {
     @GuardedBy("this")
     private final Map<Long, IOException> stuck = new HashMap<>();
 
+    /** The entries that came without their value, and that no entry erases yet. */
+    @GuardedBy("this")
+    private final SequenceSet unexplained = new SequenceSet();
+
     /**
-     * Maps the sequence of an entry without its value to the sequence of the entry in {@code _erasures}, or to {@link
-     * #NOT_YET}.
+     * The first unpublished entry that came without its value and whose erasure has come since, or {@link
+     * SequenceSet#NONE}. One span from here to {@link #explainedTo} stands for all such pairs, however many there are.
      */
     @GuardedBy("this")
-    private final Map<Long, Long> lacking = new HashMap<>();
+    private long explainedFrom = SequenceSet.NONE;
+
+    /** The newest erasure of a value that did not come. */
+    @GuardedBy("this")
+    private long explainedTo = -1;
 
     @GuardedBy("this")
     private LongSupplier published = () -> 0;
@@ -65,6 +77,14 @@ public final class ErasureQueue {
 
     @GuardedBy("this")
     private @Nullable Throwable failure;
+
+    /** The number of callers between {@link #beginGathering} and {@link #endGathering}. */
+    @GuardedBy("this")
+    private int gatherers;
+
+    /** The number of threads that wait in {@link #await}. */
+    @GuardedBy("this")
+    private int waiters;
 
     private volatile boolean any;
 
@@ -93,7 +113,10 @@ public final class ErasureQueue {
         if (sequence >= doneThrough) {
             pending.add(sequence);
         }
-        lacking.replace(erasedSequence, NOT_YET, sequence);
+        if (erasedSequence >= 0 && unexplained.remove(erasedSequence)) {
+            explainedFrom = Math.min(explainedFrom, erasedSequence);
+            explainedTo = Math.max(explainedTo, sequence);
+        }
     }
 
     /** Called if the database contains erasures that were carried out before it was opened. */
@@ -103,26 +126,27 @@ public final class ErasureQueue {
 
     /** Records that an entry of a received block has no value. */
     public synchronized void lacks(long sequence) {
-        lacking.put(sequence, NOT_YET);
+        unexplained.add(sequence);
         hasLacking = true;
     }
 
     /**
      * Whether entries below {@code entries} must stay invisible because one of them has no value and none of them
-     * erases it.
+     * erases it. It may also hold back a point between two such pairs, but never the end of what was applied. The
+     * caller publishes the entries if this returns false.
      */
     public boolean holdsBack(long entries) {
         if (!hasLacking) {
             return false;
         }
         synchronized (this) {
-            for (Map.Entry<Long, Long> value : lacking.entrySet()) {
-                if (value.getKey() < entries && value.getValue() >= entries) {
-                    return true;
-                }
+            if (unexplained.next(0) < entries || (explainedFrom < entries && entries <= explainedTo)) {
+                return true;
             }
-            lacking.values().removeIf(erasure -> erasure < entries);
-            hasLacking = !lacking.isEmpty();
+            if (explainedTo < entries) {
+                explainedFrom = SequenceSet.NONE;
+            }
+            hasLacking = !unexplained.isEmpty() || explainedFrom != SequenceSet.NONE;
             return false;
         }
     }
@@ -162,6 +186,22 @@ public final class ErasureQueue {
             others = derived;
         }
         others.erase(sequences);
+    }
+
+    /** Says that more erasures follow at once. Those that are pending wait for them, unless a thread waits for one. */
+    public synchronized void beginGathering() {
+        gatherers++;
+    }
+
+    /** Ends {@link #beginGathering}. The caller wakes the maintenance afterwards. */
+    public synchronized void endGathering() {
+        assert gatherers > 0;
+        gatherers--;
+    }
+
+    /** Whether the next step should wait for more erasures. */
+    synchronized boolean isGathering() {
+        return gatherers > 0 && waiters == 0 && pending.size() < STEP_MAX;
     }
 
     /** Sequence of the newest entry of {@code _erasures} since the database was opened; -1 if there is none. */
@@ -279,10 +319,13 @@ public final class ErasureQueue {
                                         + " will retry: " + why.getMessage(),
                                 why);
                     }
+                    waiters++;
                     try {
                         wait();
                     } catch (InterruptedException e) {
                         interrupted = true;
+                    } finally {
+                        waiters--;
                     }
                 }
             }

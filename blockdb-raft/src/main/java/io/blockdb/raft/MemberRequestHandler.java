@@ -33,7 +33,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
@@ -99,9 +98,7 @@ final class MemberRequestHandler implements MemberService.Handler {
                 head == null ? 0 : head.entries(),
                 member.host().generations.supersededBy(),
                 member.joiner().formerEnd());
-        List<String> upgraded = Stream.concat(
-                        Stream.of(member.joiner().peerId()), member.gate().upgraded())
-                .toList();
+        List<String> upgraded = member.gate().upgraded(member.joiner().peerId());
         ReplicationGroup group = member.group();
         MemberConfig config = member.host().config;
         RaftServer.Division division = group.division();

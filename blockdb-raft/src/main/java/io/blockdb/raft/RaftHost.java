@@ -29,6 +29,7 @@ import io.blockdb.raft.recovery.ForkRecords;
 import io.blockdb.raft.tls.MemberCredentials;
 import io.blockdb.raft.tls.MemberTls;
 import io.blockdb.raft.upgrade.PeerVersions;
+import io.blockdb.raft.upgrade.RulesVersionGate;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Iterator;
@@ -236,9 +237,9 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
         return Objects.requireNonNull(members.get(0)).group().peers().contains(server);
     }
 
-    /** Whether all members of the cluster are upgraded, as {@code RulesVersionGate.isOpen}. */
-    boolean isUpgraded() {
-        return Objects.requireNonNull(members.get(0)).gate().isOpen();
+    /** The gate of shard 0, which knows the releases of all members of the cluster. */
+    RulesVersionGate clusterGate() {
+        return Objects.requireNonNull(members.get(0)).gate();
     }
 
     @Override

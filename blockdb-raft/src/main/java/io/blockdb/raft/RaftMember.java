@@ -118,12 +118,7 @@ public final class RaftMember implements AutoCloseable {
                 host, group, channels, peerDirectory, workers, this::engine, this::applied, this::halt);
         this.signer = new QuorumSigner(group, channels, peerDirectory, divergenceDetector);
         this.gate = new RulesVersionGate(
-                group,
-                awaitedCommits,
-                peerDirectory,
-                host.releases,
-                () -> shard == 0 || host.isUpgraded(),
-                this::openDatabase);
+                group, awaitedCommits, peerDirectory, host.releases, host::clusterGate, this::openDatabase);
         this.keys = new MemberKeys(
                 group, channels, peerDirectory, this::openDatabase, KeyFiles.in(config.directory(), options));
         this.proposer = new Proposer(

@@ -9,17 +9,22 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.TableName;
+import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.TransactionScan;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.WireCodec;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.upgrade.PeerVersions;
+import io.blockdb.raft.upgrade.RulesVersionGate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class UpgradeTest {
     private static final TableName PEOPLE = TableName.of("people");
+    private static final TableName JOBS = TableName.of("jobs");
 
     @TempDir
     private Path root;
@@ -154,6 +160,82 @@ class UpgradeTest {
             assertBound(a.database(), 3);
             members.start("c");
             members.assertIdentical();
+        }
+    }
+
+    /** What a member of 0.3.0 says: it lists only plain ids as upgraded. */
+    private static MemberInfo asRelease030(MemberInfo info) throws IOException {
+        byte[] older = asOlder(info).encode();
+        ByteWriter end = new ByteWriter(64).u8(0).u8(MemberInfo.UNSAID_LEVEL);
+        WireCodec.write(end, MemberInfo.ServerState.class, MemberInfo.ServerState.UNKNOWN);
+        ByteWriter said = new ByteWriter(256)
+                .bytes(Arrays.copyOf(older, older.length - end.size() - 1))
+                .text(info.details().peerId())
+                .u8(info.level());
+        return MemberInfo.decode("test", said.toBytes());
+    }
+
+    private static void takeFirst(BlockDb db) throws IOException {
+        db.put(JOBS, bytes("next"), bytes("send"));
+        db.transact(tx -> {
+            try (TransactionScan scan = tx.scan(JOBS, KeyRange.all())) {
+                assertTrue(scan.next());
+                tx.delete(JOBS, scan.key());
+            }
+            return true;
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void deletedKeysCountUntilAllMembersAreNewerAlsoIfOneIsDown() throws IOException {
+        try (Members members = Members.formed(root)) {
+            members.makeLeader("a");
+            RaftMember a = members.member("a");
+            WriteBatch puts = new WriteBatch();
+            WriteBatch deletes = new WriteBatch();
+            for (int job = 0; job < Batch.CONDITIONS_MAX; job++) {
+                puts.put(JOBS, bytes("job " + job), bytes("send"));
+                deletes.delete(JOBS, bytes("job " + job));
+            }
+            a.database().createTable(JOBS, TablePolicy.VERSIONED, false);
+            a.database().write(puts);
+            a.database().write(deletes);
+            awaitOpen(members, "a");
+            takeFirst(a.database());
+
+            MemberInfo older = asRelease030(members.member("c").info());
+            members.stop("c");
+            a.host().recordPeer(older);
+            assertTrue(a.gate().isOpen());
+            assertRefused(Reason.INVALID, () -> takeFirst(a.database()));
+
+            members.start("c");
+            await("a knows that c is newer", a.gate()::allSkipDeletedKeys);
+            members.stop("c");
+            restart(members, "b");
+            await("b has learnt it from a", members.member("b").gate()::allSkipDeletedKeys);
+            takeFirst(members.database("a"));
+            takeFirst(members.database("b"));
+            members.start("c");
+            members.assertIdentical();
+        }
+    }
+
+    @Test
+    void aBatchWithFewDeletedKeysStaysReadableForRelease030() throws IOException {
+        try (Members members = new Members(root, "a")) {
+            members.startAll();
+            RulesVersionGate gate = members.member("a").gate();
+            Batch batch = new Batch(
+                    "",
+                    List.of(new Operation.Delete(JOBS, bytes("next"))),
+                    List.of(Batch.NO_SALT),
+                    null,
+                    List.of(new Condition.RangeUnchanged(JOBS, KeyRange.all(), 0, 0)));
+            assertTrue(gate.allSkipDeletedKeys());
+            assertTrue(gate.pass(List.of(batch)).get(0).countsDeletedKeys());
+            assertFalse(batch.hasFormerRules());
         }
     }
 

@@ -62,6 +62,7 @@ public final class Batch {
     private @Nullable BlockEntry @Nullable [] prepared;
     private final long blockBytes;
     private boolean formerRules;
+    private boolean countsDeletedKeys;
     private RuleCheck ruleCheck = RuleCheck.NONE;
 
     /**
@@ -171,6 +172,20 @@ public final class Batch {
     /** Whether {@link #byFormerRules} was called. */
     public boolean hasFormerRules() {
         return formerRules;
+    }
+
+    /**
+     * Has this batch decided as by release 0.3.0, which counts the deleted and expired keys of a range against {@link
+     * #CONDITIONS_MAX}. A cluster needs that while it has such a member, and for the proposals that are in its log.
+     */
+    public Batch countingDeletedKeys() {
+        countsDeletedKeys = true;
+        return this;
+    }
+
+    /** Whether {@link #countingDeletedKeys} or {@link #byFormerRules} was called. */
+    public boolean countsDeletedKeys() {
+        return countsDeletedKeys || formerRules;
     }
 
     /** Records how the values were checked. */

@@ -7,6 +7,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.db.commit.BlockAppender;
+import io.blockdb.db.rules.DeletedKeys;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.ledger.DiskFullException;
@@ -212,6 +213,14 @@ public final class Engine {
     /** The block of an entry, from the cache of the receipts. It may lack the values that have their own frames. */
     public LedgerBlock bodyOf(long sequence) throws IOException {
         return signing.get().bodyOf(sequence);
+    }
+
+    /**
+     * Whether the ranges in the conditions of a batch have so many deleted or expired keys that {@link
+     * Batch#countingDeletedKeys counting them} would be slow, or would refuse the batch. No decision may depend on the answer.
+     */
+    public boolean hasManyDeletedKeys(Batch batch) throws IOException {
+        return DeletedKeys.areMany(state.index(), batch.conditions());
     }
 
     /** Whether the ledger has entries that erase values. */

@@ -15,6 +15,7 @@ final class Ask {
     private final List<Condition> conditions = new ArrayList<>();
     private String author = "";
     private boolean formerRules;
+    private boolean countsDeletedKeys;
     private Batch.RuleCheck check = Batch.RuleCheck.NONE;
     private byte @Nullable [] requestId;
 
@@ -98,6 +99,11 @@ final class Ask {
         return this;
     }
 
+    Ask countingDeletedKeys() {
+        countsDeletedKeys = true;
+        return this;
+    }
+
     /** Marks the values as checked against the rules in the first {@code entries} entries of the ledger. */
     Ask checked(long entries) {
         check = new Batch.RuleCheck(entries, List.of());
@@ -106,6 +112,9 @@ final class Ask {
 
     Batch batch() {
         Batch batch = new Batch(author, operations, salts, requestId, conditions).checked(check);
+        if (countsDeletedKeys) {
+            batch.countingDeletedKeys();
+        }
         return formerRules ? batch.byFormerRules() : batch;
     }
 }

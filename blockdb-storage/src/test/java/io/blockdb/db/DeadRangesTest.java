@@ -14,7 +14,6 @@ import io.blockdb.db.state.ReadView;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.memtable.Memtable;
-import io.blockdb.proof.EntryLeaf;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -194,8 +193,7 @@ class DeadRangesTest {
                 DeadRanges ranges = new DeadRanges();
                 DeadRanges.PutTracker tracker = ranges.watch(indexKey(forward ? 10 : 20));
                 assertTrue(ranges.inUse());
-                ranges.inserted(QUEUE, key(put), EntryLeaf.KIND_PUT);
-                ranges.inserted(QUEUE, key(12), EntryLeaf.KIND_DELETE);
+                ranges.inserted(QUEUE, key(put));
                 ranges.end(tracker, new DeadRanges.Range(indexKey(10), indexKey(20), 50, 0, 10));
                 boolean outside = put < 10 || put >= 20;
                 assertEquals(outside, ranges.edge(indexKey(12), 100, 0, forward) != null, "put of key " + put);
@@ -210,7 +208,7 @@ class DeadRangesTest {
         ranges.end(ranges.watch(indexKey(10)), new DeadRanges.Range(indexKey(10), indexKey(20), 50, 0, 10));
         assertArrayEquals(indexKey(20), ranges.edge(indexKey(10), 100, 0, true));
         assertArrayEquals(indexKey(10), ranges.edge(indexKey(19), 100, 0, false));
-        ranges.inserted(QUEUE, key(15), EntryLeaf.KIND_PUT);
+        ranges.inserted(QUEUE, key(15));
         assertArrayEquals(indexKey(15), ranges.edge(indexKey(10), 100, 0, true));
         assertNull(ranges.edge(indexKey(15), 100, 0, true));
         assertArrayEquals(DeadRanges.behind(indexKey(15)), ranges.edge(indexKey(19), 100, 0, false));

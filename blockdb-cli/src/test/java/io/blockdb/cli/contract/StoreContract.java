@@ -67,7 +67,7 @@ import org.junit.jupiter.api.function.Executable;
 /** What every {@link Store} does. Each implementation has a test that extends this class. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(300)
-public abstract class StoreContract extends RepeatedSetUpContract {
+public abstract class StoreContract extends OldQueueContract {
     private static final Tx.Options WRITING = new Tx.Options(null, "", false, Consistency.LINEARIZABLE);
     private static final Tx.Options READING = new Tx.Options(null, "", true, Consistency.LINEARIZABLE);
 

@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The type 27 has no fields, and counts as a condition. A batch without it is decided {@link Batch#byFormerRules by the former
  * rules}, as it was when older releases proposed it. The type 35 counts as a condition too, and has a {@link
- * Batch.RuleCheck}: varint entries | varint violations | a varint for each.
+ * Batch.RuleCheck}: varint entries | varint violations | a varint for each. The type 40 is like 27: a batch without it {@link
+ * Batch#countingDeletedKeys counts the deleted keys} of its ranges.
  *
  * <p>A text and an array of bytes begin with their length as a varint. Members of different releases read each other's entries, so
  * a type never changes; a new one gets the next number. A member that does not know a type stops there until it is
@@ -85,6 +86,7 @@ public final class ProposalCodec {
     private static final int SET_IMPLICIT_TABLES = 37;
     private static final int ADD_IF_UNCHANGED = 38;
     private static final int SET_GROUP = 39;
+    private static final int SKIPS_DELETED_KEYS = 40;
 
     private ProposalCodec() {}
 
@@ -102,9 +104,17 @@ public final class ProposalCodec {
             boolean marked = !batch.hasFormerRules() && dependsOnRules(batch);
             Batch.RuleCheck check = batch.ruleCheck();
             boolean checked = !check.equals(Batch.RuleCheck.NONE);
-            out.varint((marked ? 1 : 0) + (checked ? 1 : 0) + batch.conditions().size() + operations.size());
+            boolean skips = !batch.countsDeletedKeys() && hasRanges(batch);
+            out.varint((marked ? 1 : 0)
+                    + (skips ? 1 : 0)
+                    + (checked ? 1 : 0)
+                    + batch.conditions().size()
+                    + operations.size());
             if (marked) {
                 out.u8(CURRENT_RULES);
+            }
+            if (skips) {
+                out.u8(SKIPS_DELETED_KEYS);
             }
             if (checked) {
                 out.u8(RULE_CHECK)
@@ -126,6 +136,10 @@ public final class ProposalCodec {
     /** Whether the former rules may decide a batch otherwise than the current ones. */
     public static boolean dependsOnRules(Batch batch) {
         return !batch.conditions().isEmpty() || batch.operations().stream().anyMatch(Operation.Erase.class::isInstance);
+    }
+
+    private static boolean hasRanges(Batch batch) {
+        return batch.conditions().stream().anyMatch(Condition.RangeUnchanged.class::isInstance);
     }
 
     private static void write(ByteWriter out, Condition condition) {
@@ -329,11 +343,14 @@ public final class ProposalCodec {
         List<byte[]> salts = new ArrayList<>(count);
         List<Condition> conditions = new ArrayList<>(0);
         boolean marked = false;
+        boolean skips = false;
         Batch.RuleCheck check = Batch.RuleCheck.NONE;
         for (int i = 0; i < count; i++) {
             int type = in.u8();
             if (type == CURRENT_RULES) {
                 marked = true;
+            } else if (type == SKIPS_DELETED_KEYS) {
+                skips = true;
             } else if (type == RULE_CHECK) {
                 check = new Batch.RuleCheck(in.varint(), numbers(in));
             } else if (type == UNCHANGED) {
@@ -351,7 +368,10 @@ public final class ProposalCodec {
         Batch batch = new Batch(author, operations, salts, requestId, conditions)
                 .checked(check)
                 .prepare();
-        return marked ? batch : batch.byFormerRules();
+        if (!marked) {
+            return batch.byFormerRules();
+        }
+        return skips ? batch : batch.countingDeletedKeys();
     }
 
     private static Operation readOperation(int type, ByteReader in) throws CorruptionException, MalformedException {

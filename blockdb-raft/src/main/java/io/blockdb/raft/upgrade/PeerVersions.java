@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,14 +21,19 @@ import org.slf4j.LoggerFactory;
  * Remembers which servers run a release that knows the current rules for conditions. Servers tell each other what they know, so
  * a server also learns of one that is down. The file {@code UPGRADED} keeps their ids in Raft over a restart, one on each line.
  *
+ * <p>A server of a release after 0.3.0 is listed a second time, with a suffix. Release 0.3.0 takes that for the id of a stranger.
+ *
  * <p>Threading: any thread.
  */
 public final class PeerVersions {
     private static final Logger LOG = LoggerFactory.getLogger(PeerVersions.class);
 
+    /** Follows the id of a server that can decide a range without counting its deleted keys. */
+    private static final String SKIPS_DELETED_KEYS = "+deleted-keys";
+
     private final Path file;
 
-    /** For each id in Raft of which anything is known, whether that server is upgraded. */
+    /** For each id in Raft, with or without the suffix, of which anything is known, whether that server is upgraded. */
     private final Map<String, Boolean> upgraded = new ConcurrentHashMap<>();
 
     /** The level of the rules that each server has said it knows, since this process started. */
@@ -43,6 +49,23 @@ public final class PeerVersions {
 
     public boolean isUpgraded(RaftPeer server) {
         return upgraded.getOrDefault(server.getId().toString(), false);
+    }
+
+    /** Whether a server is known to read proposals that do not count the deleted keys of their ranges. */
+    public boolean skipsDeletedKeys(RaftPeer server) {
+        return upgraded.getOrDefault(server.getId() + SKIPS_DELETED_KEYS, false);
+    }
+
+    /** What a server tells others as {@link MemberInfo#upgraded}: about itself, and what it knows of some members. */
+    List<String> announcement(String ownId, List<RaftPeer> others) {
+        Stream<String> known = others.stream()
+                .flatMap(peer -> listed(peer.getId().toString()))
+                .filter(name -> upgraded.getOrDefault(name, false));
+        return Stream.concat(listed(ownId), known).toList();
+    }
+
+    private static Stream<String> listed(String id) {
+        return Stream.of(id, id + SKIPS_DELETED_KEYS);
     }
 
     /** The highest level of the rules that a server knows; 0 if it has not answered yet. */
@@ -63,6 +86,8 @@ public final class PeerVersions {
                             + " or an erasure that came while it was under way",
                     server.nodeId());
         }
+        boolean skips = named.contains(id + SKIPS_DELETED_KEYS);
+        changed |= !Objects.equals(upgraded.put(id + SKIPS_DELETED_KEYS, skips), skips);
         for (String other : named) {
             changed |= upgraded.putIfAbsent(other, true) == null;
         }

@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -29,6 +28,9 @@ import org.apache.ratis.protocol.RaftPeerId;
  * Keeps the current rules for conditions away from members of an older release. The gate is open once all members are known to be
  * upgraded. Until then, this member proposes its batches {@link Batch#byFormerRules by the former rules}.
  *
+ * <p>Release 0.3.0 knows those rules, but {@link Batch#countingDeletedKeys counts the deleted keys} of a range. A batch is freed
+ * from that only if it has many, and if all members are newer. So a cluster without such batches can still go back to 0.3.0.
+ *
  * <p>The gate only keeps older members running. That all members decide alike does not depend on it: each batch names its rules,
  * and an older member stops at one that it cannot read ({@link ProposalCodec}).
  *
@@ -39,19 +41,19 @@ public final class RulesVersionGate {
     private final AwaitedCommits leading;
     private final PeerDirectory peerDirectory;
     private final PeerVersions peerVersions;
-    private final BooleanSupplier cluster;
+    private final Supplier<RulesVersionGate> cluster;
     private final Supplier<BlockDb> database;
 
     /** The members for whose answer a write has waited. Later writes do not wait for them again. */
     private final Set<RaftPeerId> awaited = ConcurrentHashMap.newKeySet();
 
-    /** @param cluster whether the gate of shard 0 is open. A shard needs that too, because it may move to any member */
+    /** @param cluster the gate of shard 0. A shard needs that one too, because it may move to any member */
     public RulesVersionGate(
             ReplicationGroup group,
             AwaitedCommits leading,
             PeerDirectory peerDirectory,
             PeerVersions peerVersions,
-            BooleanSupplier cluster,
+            Supplier<RulesVersionGate> cluster,
             Supplier<BlockDb> database) {
         this.group = group;
         this.leading = leading;
@@ -107,7 +109,15 @@ public final class RulesVersionGate {
         if (!unconfirmedPeers().stream().allMatch(peer -> awaited.contains(peer.getId()))) {
             tick();
         }
-        return !group.peers().isEmpty() && unconfirmedPeers().isEmpty() && cluster.getAsBoolean();
+        return !group.peers().isEmpty()
+                && unconfirmedPeers().isEmpty()
+                && (group.shard() == 0 || cluster.get().isOpen());
+    }
+
+    /** Whether all members are known to be newer than 0.3.0. Does not ask: members do that every few seconds. */
+    public boolean allSkipDeletedKeys() {
+        return others().allMatch(peerVersions::skipsDeletedKeys)
+                && (group.shard() == 0 || cluster.get().allSkipDeletedKeys());
     }
 
     /** Asks the members again while one of them is not known to be upgraded. Takes up to a second. */
@@ -119,11 +129,9 @@ public final class RulesVersionGate {
         }
     }
 
-    /** The ids of the members that this one knows to be upgraded, without its own. */
-    public Stream<String> upgraded() {
-        return group.others().stream()
-                .filter(peerVersions::isUpgraded)
-                .map(peer -> peer.getId().toString());
+    /** As {@link MemberInfo#upgraded}, for the member with an id in Raft. */
+    public List<String> upgraded(String ownId) {
+        return peerVersions.announcement(ownId, group.others());
     }
 
     /**
@@ -142,7 +150,16 @@ public final class RulesVersionGate {
 
     /** The batches as all members can decide them. */
     public List<Batch> pass(List<Batch> batches) throws IOException {
-        if (batches.stream().noneMatch(ProposalCodec::dependsOnRules) || isOpen()) {
+        if (batches.stream().noneMatch(ProposalCodec::dependsOnRules)) {
+            return batches;
+        }
+        if (isOpen()) {
+            boolean allSkip = allSkipDeletedKeys();
+            for (Batch batch : batches) {
+                if (!allSkip || !database.get().engine().hasManyDeletedKeys(batch)) {
+                    batch.countingDeletedKeys();
+                }
+            }
             return batches;
         }
         List<Batch> former = new ArrayList<>(batches.size());

@@ -228,6 +228,26 @@ class ProposalCodecTest {
     }
 
     @Test
+    void aRangeCountsItsDeletedKeysUnlessItHasATypeThatOlderReleasesLack() throws IOException {
+        byte[] skipping = encode(conditions());
+        byte[] counting = encode(List.of(conditions().get(0).countingDeletedKeys()));
+        // a batch, no author, no request id, the number of parts, the marks, the first condition
+        assertEquals(
+                "01000006" + "1b28" + "10",
+                HexFormat.of().formatHex(skipping, ProposalHeader.LENGTH, ProposalHeader.LENGTH + 7));
+        assertEquals(
+                "01000005" + "1b" + "10",
+                HexFormat.of().formatHex(counting, ProposalHeader.LENGTH, ProposalHeader.LENGTH + 6));
+        for (byte[] bytes : List.of(skipping, counting)) {
+            ByteReader in = reader(bytes);
+            ProposalHeader.read(in);
+            assertEquals(
+                    bytes.length == counting.length,
+                    ProposalCodec.read(in).get(0).countsDeletedKeys());
+        }
+    }
+
+    @Test
     void endsOfTransactionsAreOperations() throws IOException {
         Operation end = new Operation.EndTransaction("t1", false, "late");
         byte[] bytes = encode(List.of(new Batch("", List.of(end), List.of(Batch.NO_SALT), null)));

@@ -42,7 +42,7 @@ final class BlockIndexer {
         }
         if (index.deadRanges().inUse()) {
             for (Planned entry : planned) {
-                index.deadRanges().inserted(entry.table(), entry.key(), entry.kind());
+                index.deadRanges().inserted(entry.table(), entry.key());
             }
         }
     }
@@ -73,7 +73,7 @@ final class BlockIndexer {
         if (index.deadRanges().inUse()) {
             for (int i = 0; i < entries; i++) {
                 EntryLeaf leaf = block.leaf(i);
-                index.deadRanges().inserted(leaf.table(), leaf.key(), leaf.kind());
+                index.deadRanges().inserted(leaf.table(), leaf.key());
             }
         }
     }

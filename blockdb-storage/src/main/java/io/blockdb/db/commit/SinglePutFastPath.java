@@ -122,7 +122,7 @@ final class SinglePutFastPath {
                 entry.value().value(),
                 place);
         if (index.deadRanges().inUse()) {
-            index.deadRanges().inserted(table, key, EntryLeaf.KIND_PUT);
+            index.deadRanges().inserted(table, key);
         }
         LedgerPoint head = Objects.requireNonNull(ledger.head());
         index.blockInserted(head);

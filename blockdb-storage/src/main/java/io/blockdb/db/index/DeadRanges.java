@@ -2,7 +2,6 @@ package io.blockdb.db.index;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.TableName;
-import io.blockdb.proof.EntryLeaf;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,10 +15,12 @@ import org.jspecify.annotations.Nullable;
  * history of such keys for good. Without the ranges, finding the first key of a queue would mean stepping over every
  * key that was ever removed from it.
  *
- * <p>In a range, the newest entry of each key hides the key. A later delete or expiry does not change that, so a range
- * is valid until one of its keys is put. Then that key is cut out of the range, before readers see the put. A view can
- * use a range if it sees the newest entries of all keys in it, and if its time is after the expiry of those that
- * expire.
+ * <p>In a range, the newest entry of each key hides the key. A range is valid until one of its keys is written. Then that
+ * key is cut out of the range, before readers see the write. A view can use a range if it sees the newest entries of all
+ * keys in it, and if its time is after the expiry of those that expire.
+ *
+ * <p>A delete counts as a put here. It can reach a key that has expired for a cursor, but not yet by the clock of its
+ * proposer. The conditions of a batch rely on {@link Range#newest}, and must see that delete on every member.
  *
  * <p>A cursor finds a range by stepping over it ({@code DeadRun}). Keys may be put at the same time, so the cursor
  * first registers a watch. Later puts are compared with what the cursor finds; earlier puts are visible to the cursor.
@@ -107,10 +108,13 @@ public final class DeadRanges {
     }
 
     /** Handles an inserted entry, before readers see it. */
+    public void inserted(TableName table, byte[] key) {
+        put(table.indexKey(key));
+    }
+
+    /** As {@link #inserted(TableName, byte[])}, for an entry of any kind. */
     public void inserted(TableName table, byte[] key, int kind) {
-        if (kind == EntryLeaf.KIND_PUT) {
-            put(table.indexKey(key));
-        }
+        inserted(table, key);
     }
 
     private synchronized void put(byte[] indexKey) {

@@ -116,7 +116,7 @@ final class LedgerReplay implements AutoCloseable {
             }
             if (index.deadRanges().inUse()) {
                 for (Entry entry : entries) {
-                    index.deadRanges().inserted(entry.table, entry.key, entry.kind);
+                    index.deadRanges().inserted(entry.table, entry.key);
                 }
             }
         }

@@ -1,6 +1,5 @@
 package io.blockdb.db.rules;
 
-import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Condition;
@@ -10,7 +9,6 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.index.IndexValue;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -55,7 +53,7 @@ final class ConditionRules {
                     throw new ConflictException(absent, absent.key(), sequence);
                 }
             } else if (condition instanceof Condition.RangeUnchanged range) {
-                keysLeft -= checkRange(range, keysLeft, current);
+                keysLeft -= checkRange(range, keysLeft, batch);
             }
         }
     }
@@ -74,8 +72,13 @@ final class ConditionRules {
         return seesErasures ? Math.max(entry.sequence(), view.erasedBy(entry)) : entry.sequence();
     }
 
-    /** Checks every key of a range, deleted and expired ones too, and returns their number. */
-    private int checkRange(Condition.RangeUnchanged condition, int keysMax, boolean seesErasures) throws IOException {
+    /**
+     * Checks every key of a range, deleted and expired ones too, and returns how many count against the limit.
+     *
+     * <p>Members jump over different keys. They still decide alike, because such a key neither conflicts nor counts.
+     */
+    private int checkRange(Condition.RangeUnchanged condition, int keysMax, Batch batch) throws IOException {
+        boolean seesErasures = !batch.hasFormerRules();
         for (Planned planned : view.planned()) {
             if (planned.table().equals(condition.table()) && condition.range().contains(planned.key())) {
                 throw new ConflictException(
@@ -83,31 +86,32 @@ final class ConditionRules {
             }
         }
         int keys = 0;
-        try (EntryCursor cursor = view.indexed(condition.table())) {
-            byte[] from = condition.range().from();
-            boolean there = from == null || from.length == 0 ? cursor.first() : cursor.seek(from, Long.MAX_VALUE);
-            while (there) {
-                int offset = cursor.keyOffset();
-                byte[] key = Arrays.copyOfRange(cursor.keyArray(), offset, offset + cursor.keyLength());
-                if (!condition.range().contains(key)) {
-                    break;
-                }
-                IndexValue value = IndexValue.decode(cursor.valueArray(), cursor.valueOffset(), cursor.valueLength());
-                long changed = lastChange(new DecisionView.CurrentEntry(cursor.sequence(), null, value), seesErasures);
-                if (Math.max(cursor.sequence(), changed) >= condition.entries()
+        try (RangeWalk walk = view.walk(condition, Math.min(now, condition.timeMicros()))) {
+            while (walk.next()) {
+                IndexValue value = walk.value();
+                long changed = lastChange(new DecisionView.CurrentEntry(walk.sequence(), null, value), seesErasures);
+                if (Math.max(walk.sequence(), changed) >= condition.entries()
                         || value.hides(now) != value.hides(condition.timeMicros())) {
-                    throw new ConflictException(condition, key, changed);
+                    throw new ConflictException(condition, walk.key(), changed);
                 }
-                if (++keys > keysMax) {
-                    throw new RefusedException(
-                            Reason.INVALID,
-                            List.of(),
-                            "the ranges that the batch depends on have more than " + Batch.CONDITIONS_MAX
-                                    + " keys, deleted ones included; read smaller ranges");
+                if (value.hides(now) && !batch.countsDeletedKeys()) {
+                    walk.skipDead();
+                } else if (++keys > keysMax) {
+                    throw tooManyKeys(batch);
                 }
-                there = cursor.seek(key, -1);
             }
         }
         return keys;
+    }
+
+    private static RefusedException tooManyKeys(Batch batch) {
+        return new RefusedException(
+                Reason.INVALID,
+                List.of(),
+                "the ranges that the batch depends on have more than " + Batch.CONDITIONS_MAX + " keys"
+                        + (batch.countsDeletedKeys()
+                                ? ", deleted ones included; read smaller ranges, or upgrade all members of the cluster:"
+                                        + " then deleted keys do not count"
+                                : "; read smaller ranges"));
     }
 }

@@ -6,6 +6,7 @@ import io.blockdb.base.IndexHit;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
+import io.blockdb.db.Condition;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Planned;
 import io.blockdb.db.RefusedException;
@@ -199,9 +200,9 @@ public final class DecisionView {
         return absent;
     }
 
-    /** The entries of a table in the index, without the planned ones. The caller closes the cursor. */
-    EntryCursor indexed(TableName table) throws IOException {
-        return index.cursor(table);
+    /** The keys of a range in the index, without the planned ones. The caller closes the walk. */
+    RangeWalk walk(Condition.RangeUnchanged condition, long timeMicros) throws IOException {
+        return new RangeWalk(index, condition, timeMicros);
     }
 
     /** Built on demand, because a proposal with a single batch needs no map. */

@@ -2,6 +2,7 @@ package io.blockdb.ledger;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.segments.FrameIndex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +48,7 @@ final class BlockLookup {
         long number = pool.segmentOfSequence(sequence);
         try (Segment segment = pool.acquire(number)) {
             SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
-            FrameIndex index = pool.index(number);
+            FrameIndex index = pool.frames().checked(reader, Long.MAX_VALUE, sequence);
             long last = reader.find(index, Long.MAX_VALUE, sequence);
             List<LedgerBlock> bodies = new ArrayList<>();
             for (long offset = index.atSequence(sequence).offset(); offset <= last; ) {
@@ -62,7 +63,8 @@ final class BlockLookup {
     private LedgerBlock read(long number, long height, long sequence, BlockReader reading) throws IOException {
         try (Segment segment = pool.acquire(number)) {
             SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
-            return reading.read(reader, reader.find(pool.index(number), height, sequence));
+            FrameIndex index = pool.frames().checked(reader, height, sequence);
+            return reading.read(reader, reader.find(index, height, sequence));
         }
     }
 

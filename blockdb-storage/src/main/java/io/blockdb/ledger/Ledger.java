@@ -64,9 +64,6 @@ public final class Ledger implements AutoCloseable {
     private final DiskSpaceGuard room;
     private final ErasedSpace erasedSpace;
 
-    /** The offset in the last segment from which a frame is worth adding to its index. Used by the committer. */
-    private long nextIndexed;
-
     private Ledger(
             Environment environment,
             Path directory,
@@ -304,10 +301,7 @@ public final class Ledger implements AutoCloseable {
             throws IOException {
         BlockPlace place = segment.next();
         room.take(segment.append(frame, lengthMax(segment)) + TreeNodes.BYTES_PER_LEAF);
-        if (place.offset() >= nextIndexed) {
-            pool.index(place.segment()).note(header.height(), header.firstSequence(), place.offset());
-            nextIndexed = place.offset() + FrameIndex.INTERVAL;
-        }
+        pool.frames().appended(segment.header(), header, place);
         Hash hash = header.hash();
         tree().append(hash);
         head = new LedgerPoint(
@@ -374,7 +368,6 @@ public final class Ledger implements AutoCloseable {
     private SegmentWriter beginSegment(LedgerPoint before, LedgerId id) throws IOException {
         last.sealSegment(before);
         SegmentWriter created = SegmentWriter.create(environment, directory, pool.last() + 1, before, id);
-        nextIndexed = 0;
         last.begin(created);
         pool.begun(created.header());
         return created;
@@ -501,6 +494,10 @@ public final class Ledger implements AutoCloseable {
 
     public DiskPrefetcher diskPrefetcher() {
         return pool.prefetcher();
+    }
+
+    public FrameIndexes frameIndexes() {
+        return pool.frames();
     }
 
     /** How much space the erased values still take. */

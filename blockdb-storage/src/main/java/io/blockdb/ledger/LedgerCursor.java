@@ -97,8 +97,7 @@ public final class LedgerCursor implements Closeable {
                         block.hideErased(erased);
                     }
                     point = block.follow(point);
-                    pool.index(block.place().segment())
-                            .note(block.header().height(), block.header().firstSequence(), offset);
+                    pool.frames().note(frames.segment(), block.header(), offset);
                     return block;
                 }
                 case SEAL -> passSeal(frames, offset);

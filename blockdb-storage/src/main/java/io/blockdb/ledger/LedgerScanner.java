@@ -5,16 +5,18 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.UncachedFile;
+import io.blockdb.segments.FrameIndexAudit;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the segments of a ledger from the disk in order, bypassing caches. After damage it continues at the next frame
  * head of the same segment, or with the next segment. It checks only the heads of blocks ({@link RawBlock}), and not
- * the chain ({@link ChainAudit}).
+ * the chain ({@link ChainAudit}). On the way it compares the stored frame indexes with the frames.
  *
  * <p>Threading: one thread at a time, concurrently with writers.
  */
@@ -25,6 +27,7 @@ public final class LedgerScanner implements Closeable {
     private final Path directory;
     private final @Nullable BlockPlace end;
     private final TreeSet<Long> segments = new TreeSet<>();
+    private final FrameIndexAudit frameIndexes;
 
     private long number;
     private long offset;
@@ -44,6 +47,7 @@ public final class LedgerScanner implements Closeable {
         this.end = end == null ? null : end.place();
         this.number = start.place().segment();
         this.offset = start.place().offset();
+        this.frameIndexes = new FrameIndexAudit(fileSystem, directory);
         for (String name : SegmentPool.names(fileSystem, directory)) {
             long found = SegmentFormat.fileNumber(name);
             if (found > 0) {
@@ -77,6 +81,11 @@ public final class LedgerScanner implements Closeable {
         return direct;
     }
 
+    /** What is wrong with the frame indexes of the part that was read. It is no damage of the ledger. */
+    public List<CorruptionException> frameIndexDamage() {
+        return frameIndexes.findings();
+    }
+
     /** Reads the next step; null at the end. */
     public @Nullable LedgerScanStep next() throws IOException {
         if (over) {
@@ -97,6 +106,7 @@ public final class LedgerScanner implements Closeable {
                 default -> unsealed(frames.segment());
             };
         } catch (CorruptionException e) {
+            frameIndexes.skipSegment();
             if (frames != null && frames == reader) {
                 skip(frames.segment());
             }
@@ -126,6 +136,7 @@ public final class LedgerScanner implements Closeable {
         }
         direct &= segment.isDirect();
         reader = new SegmentReader(segment, WINDOW);
+        frameIndexes.begin(number, segment.header().nonce(), segment.header().firstFrame(), offset);
         return LedgerScanStep.begin(segment);
     }
 
@@ -146,6 +157,7 @@ public final class LedgerScanner implements Closeable {
 
     private LedgerScanStep block(SegmentReader frames) throws IOException {
         RawBlock block = frames.rawBlockAt(offset);
+        frameIndexes.frame(offset, block::mayBe);
         offset += block.frameLength();
         return LedgerScanStep.block(block);
     }
@@ -160,6 +172,7 @@ public final class LedgerScanner implements Closeable {
         } else {
             frames.expectZeros(behind);
         }
+        frameIndexes.seal();
         toNextSegment();
         return step;
     }

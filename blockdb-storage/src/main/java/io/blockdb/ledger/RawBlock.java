@@ -2,6 +2,8 @@ package io.blockdb.ledger;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
+import io.blockdb.proof.BlockHeader;
+import io.blockdb.segments.FrameIndex;
 import java.io.IOException;
 
 /**
@@ -46,6 +48,20 @@ public final class RawBlock {
     /** Whether damage is located in this frame. */
     public boolean holds(CorruptionException damage) {
         return damage.file().equals(file) && damage.offset() >= offset() && damage.offset() < offset() + frameLength();
+    }
+
+    /** Whether the block has the height and first sequence that a frame index names, or is too damaged to tell. */
+    boolean mayBe(FrameIndex.Start named) throws IOException {
+        if (!head.isShort()
+                && BlockHeader.entryCount(frame, FrameFormat.HEAD_LENGTH, named.height(), named.sequence()) > 0) {
+            return true;
+        }
+        try {
+            BlockHeader header = decode().header();
+            return header.height() == named.height() && header.firstSequence() == named.sequence();
+        } catch (CorruptionException reportedByWhoeverDecodesIt) {
+            return true;
+        }
     }
 
     /** Id of the ledger to which the segment belongs. */

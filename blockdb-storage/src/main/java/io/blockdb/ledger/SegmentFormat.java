@@ -8,6 +8,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.segments.FrameIndex;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -92,6 +93,11 @@ final class SegmentFormat {
                     timestamp,
                     Position.NONE,
                     new BlockPlace(fileNumber, HEADER_LENGTH));
+        }
+
+        /** Where the segment's first block is. */
+        FrameIndex.Start firstFrame() {
+            return new FrameIndex.Start(firstHeight, firstSequence, HEADER_LENGTH);
         }
 
         /** The seal of the segment if it ends at a point. */

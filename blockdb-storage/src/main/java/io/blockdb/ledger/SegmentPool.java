@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The segments that are open for reading. Their number is limited, but exceeds the limit while more are in use. The
- * headers and frame indexes of all segments opened so far stay in memory.
+ * same limit holds for their frame indexes. The headers of all segments opened so far stay in memory.
  *
  * <p>Threading: any thread; acquiring an open segment needs no lock.
  */
@@ -27,7 +27,8 @@ final class SegmentPool implements AutoCloseable {
     private final MapPolicy mapPolicy = new MapPolicy();
     private final DiskPrefetcher prefetcher = new DiskPrefetcher(this, mapPolicy);
     private final Map<Long, Segment> open = new ConcurrentHashMap<>();
-    private final Map<Long, FrameIndex> indexes = new ConcurrentHashMap<>();
+    private final Map<Long, SegmentFormat.Header> headers = new ConcurrentHashMap<>();
+    private final FrameIndexes frames;
 
     /** Number of the last segment, 0 if there is none. */
     private volatile long last;
@@ -49,6 +50,7 @@ final class SegmentPool implements AutoCloseable {
         this.directory = directory;
         this.openMax = Math.max(2, openMax);
         this.last = last;
+        this.frames = new FrameIndexes(fileSystem, directory, this, this.openMax);
     }
 
     /**
@@ -103,6 +105,10 @@ final class SegmentPool implements AutoCloseable {
         return prefetcher;
     }
 
+    FrameIndexes frames() {
+        return frames;
+    }
+
     long last() {
         return last;
     }
@@ -113,7 +119,8 @@ final class SegmentPool implements AutoCloseable {
 
     /** Adds a new last segment. */
     void begun(SegmentFormat.Header header) {
-        indexes.put(header.fileNumber(), new FrameIndex(header));
+        headers.put(header.fileNumber(), header);
+        frames.begun(header);
         last = header.fileNumber();
     }
 
@@ -184,7 +191,7 @@ final class SegmentPool implements AutoCloseable {
             // Close idle segments until there is room.
         }
         Segment taken = Segment.open(fileSystem, directory, number, mapPolicy);
-        indexes.putIfAbsent(number, new FrameIndex(taken.header()));
+        headers.putIfAbsent(number, taken.header());
         open.put(number, taken);
         opened++;
         return taken;
@@ -226,20 +233,13 @@ final class SegmentPool implements AutoCloseable {
 
     /** Header of a segment. */
     SegmentFormat.Header header(long number) throws IOException {
-        return index(number).header();
-    }
-
-    /** The index of a segment's frames. */
-    FrameIndex index(long number) throws IOException {
-        FrameIndex index = indexes.get(number);
-        if (index == null) {
-            try (Segment segment = acquire(number)) {
-                index = new FrameIndex(segment.header());
-            }
-            FrameIndex known = indexes.putIfAbsent(number, index);
-            index = known == null ? index : known;
+        SegmentFormat.Header known = headers.get(number);
+        if (known != null) {
+            return known;
         }
-        return index;
+        try (Segment segment = acquire(number)) {
+            return segment.header();
+        }
     }
 
     /** Number of the segment that contains a height. */

@@ -3,6 +3,7 @@ package io.blockdb.ledger;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.proof.BlockHeader;
+import io.blockdb.segments.FrameIndex;
 import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -149,7 +150,7 @@ final class SegmentReader {
      * @return the frame's offset
      */
     long find(FrameIndex index, long height, long sequence) throws IOException {
-        FrameIndex.Start start = height == Long.MAX_VALUE ? index.atSequence(sequence) : index.atHeight(height);
+        FrameIndex.Start start = startOf(index, height, sequence);
         long nextHeight = start.height();
         long nextSequence = start.sequence();
         long offset = start.offset();
@@ -179,6 +180,27 @@ final class SegmentReader {
             before = offset;
             offset += length;
         }
+    }
+
+    /** The frame at which {@link #find} starts. */
+    static FrameIndex.Start startOf(FrameIndex index, long height, long sequence) {
+        return height == Long.MAX_VALUE ? index.atSequence(sequence) : index.atHeight(height);
+    }
+
+    /** Whether the segment has an undamaged head at an offset, and its block has this height and first sequence. */
+    boolean hasFrame(FrameIndex.Start frame) throws IOException {
+        long offset = frame.offset();
+        try {
+            if (headAt(offset).isShort()) {
+                return ShortFrameFormat.continues(
+                        window, indexOf(offset), segment.header(), frame.height(), frame.sequence());
+            }
+            need(offset, FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH, "block");
+        } catch (CorruptionException noFrame) {
+            return false;
+        }
+        int header = indexOf(offset) + FrameFormat.HEAD_LENGTH;
+        return BlockHeader.entryCount(window, header, frame.height(), frame.sequence()) > 0;
     }
 
     /**

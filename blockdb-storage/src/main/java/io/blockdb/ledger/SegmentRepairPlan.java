@@ -6,6 +6,7 @@ import io.blockdb.io.FileSystem;
 import io.blockdb.io.RandomAccessBytes;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
+import io.blockdb.segments.FrameIndexFile;
 import io.blockdb.segments.SegmentFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -221,8 +222,12 @@ public final class SegmentRepairPlan {
 
     /** Replaces the damaged segment with the repaired one. */
     public void install(FileSystem fileSystem) throws IOException {
+        Path directory = Objects.requireNonNull(file.getParent());
+        // They were made from the file that is replaced.
+        new FrameIndexFile(fileSystem, directory, number).delete();
+        new FrameIndexFile(fileSystem, directory, FrameIndexFile.LAST).delete();
         fileSystem.rename(temporary(), file);
-        fileSystem.syncDirectory(Objects.requireNonNull(file.getParent()));
+        fileSystem.syncDirectory(directory);
     }
 
     private Path temporary() {

@@ -1,6 +1,11 @@
 /**
- * Thin segments: files that leave out the long runs of zeros of a segment, which erased values become. They read as the
- * same bytes at the same offsets, so this package knows nothing of blocks. It is not API.
+ * What can be said of a segment in offsets, without decoding a block. It is not API.
+ *
+ * <ul>
+ *   <li>Thin segments: files that leave out the long runs of zeros of a segment, which erased values become. They read as
+ *       the same bytes at the same offsets.
+ *   <li>Frame indexes: where some of the blocks of a segment begin.
+ * </ul>
  */
 @NullMarked
 package io.blockdb.segments;

@@ -104,6 +104,9 @@ public final class MemoryFileSystem implements FileSystem {
     /** Counts the calls of {@link MappedFile#prefetch}. */
     public final AtomicLong prefetches = new AtomicLong();
 
+    /** How many bytes were read from open files. Maps do not count. */
+    public final AtomicLong bytesRead = new AtomicLong();
+
     private volatile long cacheBytesMax = Long.MAX_VALUE;
 
     /** Creates a file system with only the root directory. */

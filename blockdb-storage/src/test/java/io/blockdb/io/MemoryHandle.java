@@ -77,7 +77,9 @@ abstract class MemoryHandle {
             synchronized (system) {
                 requireOpen();
                 system.begin(MemoryFileSystem.Operation.READ, path);
-                return file.content().read(position, target, offset, length);
+                int read = file.content().read(position, target, offset, length);
+                system.bytesRead.addAndGet(read);
+                return read;
             }
         }
 

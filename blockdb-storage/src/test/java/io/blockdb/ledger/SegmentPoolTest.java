@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.segments.FrameIndex;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -114,15 +115,7 @@ class SegmentPoolTest {
 
     @Test
     void indexSeparatesFramesAddedInAnyOrder() {
-        SegmentFormat.Header header = new SegmentFormat.Header(
-                SegmentFormat.VERSION,
-                1,
-                0,
-                100,
-                1000,
-                io.blockdb.base.Hash.ZERO,
-                io.blockdb.base.LedgerId.of(new byte[16]));
-        FrameIndex index = new FrameIndex(header);
+        FrameIndex index = new FrameIndex(List.of(new FrameIndex.Start(100, 1000, SegmentFormat.HEADER_LENGTH)));
         List<Integer> frames = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
             frames.add(i);

@@ -24,6 +24,7 @@ import io.blockdb.db.find.execution.FieldIndexVerifier;
 import io.blockdb.db.find.execution.FieldIndexes;
 import io.blockdb.db.find.execution.UniqueLookup;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.index.FrameIndexWriter;
 import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.signing.SigningService;
@@ -66,6 +67,7 @@ public final class Components implements Closeable {
     private final @Nullable Replication replication;
     private final Scrubber scrubber;
     private final SpaceReclaimer reclaimer;
+    private final FrameIndexWriter frameIndexes;
     private final StatsReader statistics;
 
     /** Recovers the ledger and the index of a directory. */
@@ -106,6 +108,7 @@ public final class Components implements Closeable {
         this.erasures =
                 new ErasureOperations(state, directory, options.environment().fileSystem());
         this.reclaimer = new SpaceReclaimer(state, views, options);
+        this.frameIndexes = new FrameIndexWriter(state, options, state.duties());
         this.statistics = new StatsReader(directory, options, state, maintenance, recoveryNotes);
     }
 
@@ -129,6 +132,7 @@ public final class Components implements Closeable {
             parts.fieldIndexes.begin();
             parts.scrubber.start();
             parts.reclaimer.start();
+            parts.frameIndexes.start();
             parts.provers.begin();
             return parts;
         } catch (IOException | RuntimeException | Error e) {
@@ -226,6 +230,7 @@ public final class Components implements Closeable {
                 if (maintenance != null) {
                     maintenance.close(state.hasFailed());
                 }
+                frameIndexes.storeAtClose();
             } finally {
                 // The maintenance removes erased values from the indexes until it ends.
                 fieldIndexes.close();

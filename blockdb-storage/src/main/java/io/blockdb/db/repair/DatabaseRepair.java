@@ -20,6 +20,7 @@ import io.blockdb.ledger.SegmentRepairPlan;
 import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.segments.FrameIndexFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -319,8 +320,15 @@ public final class DatabaseRepair {
      * @return whether there is anything to rebuild
      */
     private boolean discardDerived(DataDirectory data, Quarantine quarantine, boolean all) throws IOException {
-        List<String> damaged =
-                findings.keySet().stream().filter(DatabaseRepair::isDerived).toList();
+        List<String> damaged = new ArrayList<>();
+        for (String file : findings.keySet()) {
+            if (file.startsWith(FrameIndexFile.DIRECTORY)) {
+                delete(file);
+                steps.add(new RepairReport.Step(file, "deleted; the open database writes it again"));
+            } else if (isDerived(file)) {
+                damaged.add(file);
+            }
+        }
         boolean head = findings.containsKey(HEAD);
         if (damaged.isEmpty() && !head && !all) {
             return false;

@@ -504,6 +504,11 @@ public final class LsmIndex implements AutoCloseable {
      * closes it.
      */
     public EntryCursor cursor(TableName table) throws IOException {
+        return cursorSince(table, 0);
+    }
+
+    /** As {@link #cursor(TableName)}, but leaves out the SSTables that have only entries before a sequence. */
+    public EntryCursor cursorSince(TableName table, long sequence) throws IOException {
         for (; ; ) {
             IndexState now = state;
             if (!now.tables().acquire()) {
@@ -513,7 +518,7 @@ public final class LsmIndex implements AutoCloseable {
             boolean done = false;
             try {
                 countRead(now.tables());
-                EntryCursor cursor = cursor(table, now, opened);
+                EntryCursor cursor = cursor(table, sequence, now, opened);
                 done = true;
                 return cursor;
             } catch (CorruptionException | UnsupportedFormatException e) {
@@ -528,7 +533,8 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    private EntryCursor cursor(TableName table, IndexState now, List<SharedSstable> opened) throws IOException {
+    private EntryCursor cursor(TableName table, long since, IndexState now, List<SharedSstable> opened)
+            throws IOException {
         List<EntryCursor> cursors = new ArrayList<>();
         cursors.add(now.active().cursor(table));
         for (IndexState.FrozenMemtable frozen : now.frozen()) {
@@ -538,6 +544,11 @@ public final class LsmIndex implements AutoCloseable {
         byte[] end = table.indexKeyBehindAll();
         for (int level = 0; level < IndexVersion.LEVELS; level++) {
             List<SstableInfo> files = now.tables().version().overlapping(level, first, end);
+            if (since > 0) {
+                files = files.stream()
+                        .filter(file -> file.largestSequence() >= since)
+                        .toList();
+            }
             if (level > 0 && files.size() > 1) {
                 cursors.add(new LevelCursor(table, files, this::acquire));
                 continue;

@@ -173,7 +173,7 @@ final class EngineFixture implements AutoCloseable {
 
     /** A hash of all files that are not derived, the head, and every entry of the index. */
     String state() throws IOException {
-        for (Long erasure : engine.state().index().erasures().due(Integer.MAX_VALUE)) {
+        for (long erasure : engine.state().index().erasures().due(Integer.MAX_VALUE)) {
             engine.state().index().erasures().await(erasure);
         }
         StringBuilder state = new StringBuilder();

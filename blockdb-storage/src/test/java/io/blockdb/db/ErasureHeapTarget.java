@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.db.erasure.overwrite.ErasureQueue;
+import java.util.Arrays;
 
 /** Queues all erasures of a large ledger, as a restore does while it builds the index. {@link SmallHeapTest} runs it. */
 final class ErasureHeapTarget {
@@ -11,7 +12,7 @@ final class ErasureHeapTarget {
         for (long value = 0; value < 4_000_000; value += 2) {
             queue.applied(value + 1, value);
         }
-        queue.begins(() -> 6, sequences -> {});
-        System.out.println("found " + queue.pending() + " pending, and due " + queue.due(10));
+        queue.begins(() -> 6, (sequences, pause) -> {});
+        System.out.println("found " + queue.pending() + " pending, and due " + Arrays.toString(queue.due(10)));
     }
 }

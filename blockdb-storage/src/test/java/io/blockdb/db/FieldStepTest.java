@@ -88,7 +88,8 @@ class FieldStepTest {
                     assertTrue(step.add(ledger.blockOfSequence(batch.sequence())));
                     assertTrue(files.exists(root.resolve("index/000001.sst")));
                     IndexKeys keys = new IndexKeys(fields, false, done -> {});
-                    index.erase(batch.sequence(), keys.of(Ask.bytes("k0"), batch.sequence(), VALUE));
+                    index.markErased(batch.sequence(), keys.of(Ask.bytes("k0"), batch.sequence(), VALUE));
+                    assertFalse(index.rewriteNextMarked());
                     assertFalse(files.exists(root.resolve("index/000001.sst")));
                     step.finish(db.engine().pointAt(batch.height() + 1));
                 }

@@ -15,7 +15,7 @@ record Quiet(BlockDb db) {
         long begin = System.nanoTime();
         while (index.failure() == null
                 && !isHeldUp()
-                && !(index.state().frozen().isEmpty() && index.erasures().due(1).isEmpty() && maintenanceRests())) {
+                && !(index.state().frozen().isEmpty() && index.erasures().due(1).length == 0 && maintenanceRests())) {
             assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, "flushing and compacting takes for ever");
             LockSupport.parkNanos(50_000);
         }

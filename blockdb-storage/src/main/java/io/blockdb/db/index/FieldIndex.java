@@ -17,16 +17,15 @@ import io.blockdb.ledger.Ledger;
 import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.proof.EntryLeaf;
-import io.blockdb.sstable.SharedSstable;
 import io.blockdb.sstable.SstableCache;
 import io.blockdb.sstable.SstableSink;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,11 +59,11 @@ public final class FieldIndex implements AutoCloseable {
     /** The number of the manifest that was on disk at the open. */
     private final long storedAtOpen;
 
-    /** Sequences whose values were erased, and that may still be in a memtable. */
-    private final Set<Long> erased = ConcurrentHashMap.newKeySet();
+    /** Held while files are written. It is fair, so that a flush gets its turn between two files of an erasure. */
+    private final Lock files = new ReentrantLock(true);
 
-    /** Held while files are written. */
-    private final Object files = new Object();
+    /** Used with {@link #files} held, also by the {@link #writer}. */
+    private final FieldIndexErasures erased = new FieldIndexErasures();
 
     @GuardedBy("files")
     private IndexVersion version;
@@ -213,10 +212,13 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     void flushFull() throws IOException {
-        synchronized (files) {
+        files.lock();
+        try {
             for (IndexState.FrozenMemtable next; (next = index.state().oldest()) != null; ) {
                 flush(next);
             }
+        } finally {
+            files.unlock();
         }
     }
 
@@ -231,15 +233,19 @@ public final class FieldIndex implements AutoCloseable {
     /** Writes entries to a file that joins the index with {@link #commitAhead}. */
     void writeAhead(List<FieldEntry> unsorted) throws IOException {
         FieldEntry[] entries = FieldEntry.sorted(unsorted);
-        synchronized (files) {
+        files.lock();
+        try {
             prepare(unsorted.stream().mapToLong(FieldEntry::bytes).sum());
             ahead.addAll(writer.write(entries));
+        } finally {
+            files.unlock();
         }
     }
 
     /** Adds the files of {@link #writeAhead}, which have all entries up to a point. */
     void commitAhead(LedgerPoint end) throws IOException {
-        synchronized (files) {
+        files.lock();
+        try {
             if (aheadLost) {
                 return;
             }
@@ -253,16 +259,21 @@ public final class FieldIndex implements AutoCloseable {
             // The new memtable tells cursors that they lack entries, and must not remember ranges.
             index.adopt(next, new IndexState(index.state().tables()));
             reached = end;
-            erased.removeIf(sequence -> sequence < end.entries());
+            erased.forgetBelow(end.entries());
+        } finally {
+            files.unlock();
         }
     }
 
     /** Deletes the files of {@link #writeAhead} that were not committed. */
     void dropAhead() {
-        synchronized (files) {
+        files.lock();
+        try {
             ahead.forEach(file -> obsolete.delete(file.fileNumber()));
             ahead.clear();
             aheadLost = false;
+        } finally {
+            files.unlock();
         }
     }
 
@@ -316,8 +327,11 @@ public final class FieldIndex implements AutoCloseable {
 
     /** How many entries of the ledger are not in the files yet. */
     public long entriesInMemory() {
-        synchronized (files) {
+        files.lock();
+        try {
             return reached.entries() - recordedEntries();
+        } finally {
+            files.unlock();
         }
     }
 
@@ -338,7 +352,8 @@ public final class FieldIndex implements AutoCloseable {
 
     /** Flushes a full memtable, or compacts some files. Returns whether there was something to do. */
     public boolean maintain() throws IOException {
-        synchronized (files) {
+        files.lock();
+        try {
             if (readOnly || stopping) {
                 return false;
             }
@@ -351,7 +366,14 @@ public final class FieldIndex implements AutoCloseable {
                 return true;
             }
             Compaction compaction = picker.pick(version);
+            // The outputs would have the erased values, and no mark.
+            for (SstableInfo file; compaction != null && (file = erased.firstMarked(compaction.inputs())) != null; ) {
+                rewrite(file);
+                compaction = picker.pick(version);
+            }
             return compaction != null && compact(compaction);
+        } finally {
+            files.unlock();
         }
     }
 
@@ -380,12 +402,11 @@ public final class FieldIndex implements AutoCloseable {
         prepare(frozen.memtable().memoryBytes());
         List<SstableInfo> written;
         try (EntryCursor entries = frozen.memtable().cursor(ENTRIES)) {
-            written = writer.write(entries, 0, true);
+            written = writer.flush(entries);
         }
         ledger.sync();
         commit(version.afterFlush(written, ledger.ledgerId(), frozen.reached()), frozen);
         count();
-        erased.removeIf(sequence -> sequence < frozen.reached().entries());
     }
 
     /** Called before new entries are written to a file. */
@@ -412,53 +433,61 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     /**
-     * Removes what the index has of an entry whose value is being erased. When this returns, no file of the index has it.
+     * Marks the files that have an entry whose value is being erased. No new file gets the entry. After the last value of
+     * a step, call {@link #rewriteNextMarked} until it returns false.
      *
-     * @param pairs what the index has for the entry
+     * @param pairs what the index has for the entry; null if that is unknown
      */
-    public void erase(long sequence, List<IndexKeys.Pair> pairs) throws IOException {
-        synchronized (files) {
-            if (closed) {
-                throw new IOException(path() + " was deleted or replaced meanwhile");
-            }
-            erased.add(sequence);
-            if (ahead.stream().anyMatch(file -> spans(file, sequence))) {
+    public void markErased(long sequence, @Nullable List<IndexKeys.Pair> pairs) throws IOException {
+        files.lock();
+        try {
+            requireOpen();
+            if (ahead.stream().anyMatch(file -> FieldIndexErasures.spans(file, sequence))) {
                 dropAhead();
                 aheadLost = true;
             }
-            for (SstableInfo file : version.files()) {
-                if (!spans(file, sequence) || !has(file, pairs, sequence)) {
-                    continue;
-                }
-                writer.requireSpace(file.fileSize());
-                try (SharedSstable shared = index.acquire(file);
-                        EntryCursor entries = shared.table().cursor()) {
-                    List<SstableInfo> left = writer.write(entries, file.level(), false);
-                    commit(version.afterErasing(file, left), null);
-                }
-            }
-            obsolete.awaitDeleted(
-                    file -> spans(file, sequence), Stream.concat(version.files().stream(), ahead.stream()));
+            erased.add(sequence, pairs, version, index);
+        } finally {
+            files.unlock();
         }
     }
 
-    private static boolean spans(SstableInfo file, long sequence) {
-        return file.smallestSequence() <= sequence && sequence <= file.largestSequence();
+    /**
+     * Rewrites one file that {@link #markErased} has marked. Returns false if none is left. Then no file of the index has
+     * one of the values.
+     */
+    public boolean rewriteNextMarked() throws IOException {
+        files.lock();
+        try {
+            requireOpen();
+            SstableInfo file = erased.firstMarked(version.files());
+            if (file != null) {
+                rewrite(file);
+                return true;
+            }
+            obsolete.awaitDeleted(erased::mayBeIn, Stream.concat(version.files().stream(), ahead.stream()));
+            erased.finish();
+            erased.forgetBelow(recordedEntries());
+            return false;
+        } finally {
+            files.unlock();
+        }
     }
 
-    private boolean has(SstableInfo file, List<IndexKeys.Pair> pairs, long sequence) throws IOException {
-        for (IndexKeys.Pair pair : pairs) {
-            byte[] key = ENTRIES.indexKey(pair.key());
-            if (file.covers(key)) {
-                try (SharedSstable shared = index.acquire(file)) {
-                    IndexHit hit = shared.table().get(key, sequence);
-                    if (hit != null && hit.sequence() == sequence) {
-                        return true;
-                    }
-                }
-            }
+    @GuardedBy("files")
+    private void requireOpen() throws IOException {
+        if (closed) {
+            throw new IOException(path() + " was deleted or replaced meanwhile");
         }
-        return false;
+    }
+
+    /** Replaces a file by one without the erased entries. */
+    @GuardedBy("files")
+    private void rewrite(SstableInfo file) throws IOException {
+        List<SstableInfo> left = writer.rewrite(file, index);
+        // A file that was marked without the keys of a value may not have had it.
+        boolean same = !left.isEmpty() && left.get(0).entries() == file.entries();
+        commit(same ? version.afterCompaction(List.of(file), left) : version.afterErasing(file, left), null);
     }
 
     @GuardedBy("files")
@@ -467,24 +496,31 @@ public final class FieldIndex implements AutoCloseable {
         obsolete.retire(version, next);
         version = next;
         index.install(next, flushed);
+        erased.forgetBelow(recordedEntries());
     }
 
     private long newFileNumber() {
-        synchronized (files) {
+        files.lock();
+        try {
             nextFileNumber = Math.max(nextFileNumber, version.nextFileNumber());
             obsolete.expectOrphans();
             return nextFileNumber++;
+        } finally {
+            files.unlock();
         }
     }
 
     /** Flushes everything, so that the next open has nothing to repeat. Nobody may be adding entries. */
     public void flushAll() throws IOException {
-        synchronized (files) {
+        files.lock();
+        try {
             if (!readOnly) {
                 index.freeze(reached);
                 flushFull();
                 boolean unused = recordReached();
             }
+        } finally {
+            files.unlock();
         }
     }
 
@@ -497,9 +533,12 @@ public final class FieldIndex implements AutoCloseable {
     @Override
     public void close() {
         stop();
-        synchronized (files) {
+        files.lock();
+        try {
             closed = true;
             index.close();
+        } finally {
+            files.unlock();
         }
         synchronized (this) {
             if (counted >= 0) {

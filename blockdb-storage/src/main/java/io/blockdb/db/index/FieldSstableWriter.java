@@ -20,7 +20,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -35,13 +34,13 @@ final class FieldSstableWriter {
     private final Path root;
     private final long diskReserve;
     private final LongSupplier fileNumbers;
-    private final Set<Long> erased;
+    private final FieldIndexErasures erased;
     private final CompactionJob job;
 
     /**
      * A writer for the index in a directory.
      *
-     * @param erased the sequences whose entries are left out; the caller changes the set
+     * @param erased the sequences whose entries are left out; the caller changes them
      * @param stopping cancels a merge
      */
     FieldSstableWriter(
@@ -49,7 +48,7 @@ final class FieldSstableWriter {
             Options options,
             CompactionOptions compaction,
             LongSupplier fileNumbers,
-            Set<Long> erased,
+            FieldIndexErasures erased,
             BooleanSupplier stopping) {
         this.fileSystem = options.environment().fileSystem();
         this.root = root;
@@ -62,10 +61,9 @@ final class FieldSstableWriter {
     /** Writes sorted entries to a new file of level 0, without those that were erased. */
     List<SstableInfo> write(FieldEntry[] entries) throws IOException {
         ByteWriter value = new ByteWriter(16);
-        boolean none = erased.isEmpty();
         return write(0, writer -> {
             for (FieldEntry entry : entries) {
-                if (none || !erased.contains(entry.sequence())) {
+                if (!erased.contains(entry.sequence())) {
                     byte[] key = ENTRIES.indexKey(entry.key());
                     value.clear();
                     IndexValue.encode(value, EntryLeaf.KIND_PUT, 0, entry.value(), null);
@@ -96,8 +94,22 @@ final class FieldSstableWriter {
         return List.of();
     }
 
-    /** Writes entries to a new file, without those that were erased. */
-    List<SstableInfo> write(EntryCursor entries, int level, boolean inTable) throws IOException {
+    /** Writes the entries of a memtable to a new file of level 0, without those that were erased. */
+    List<SstableInfo> flush(EntryCursor memtable) throws IOException {
+        return write(memtable, 0, true);
+    }
+
+    /** Copies a file within its level, without the entries that were erased. Returns no file if none is left. */
+    List<SstableInfo> rewrite(SstableInfo file, LsmIndex index) throws IOException {
+        requireSpace(file.fileSize());
+        try (SharedSstable shared = index.acquire(file);
+                EntryCursor entries = shared.table().cursor()) {
+            return write(entries, file.level(), false);
+        }
+    }
+
+    /** @param inTable whether the keys lack the prefix of their table, as those of a memtable do */
+    private List<SstableInfo> write(EntryCursor entries, int level, boolean inTable) throws IOException {
         return write(level, writer -> {
             for (boolean there = entries.first(); there; there = entries.next()) {
                 if (erased.contains(entries.sequence())) {

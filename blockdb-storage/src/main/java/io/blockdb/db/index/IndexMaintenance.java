@@ -130,7 +130,7 @@ public final class IndexMaintenance {
         this.version = version;
         this.diskReserve = options.diskReserve();
         this.timings = options.timings();
-        this.eraser = new ErasureExecutor(ledger, index.erasures());
+        this.eraser = new ErasureExecutor(ledger, index.erasures(), this::pauseErasing);
         CompactionOptions compactionOptions =
                 new CompactionOptions(options.compactionThreshold(), options.sstableSize());
         this.picker = new CompactionPicker(compactionOptions);
@@ -390,15 +390,28 @@ public final class IndexMaintenance {
 
     /** Called between the entries of a compaction. Flushes waiting memtables first, so that writers need not wait. */
     private boolean pauseCompaction() {
+        flushMeanwhile();
+        while (erasing.attempt()) {
+            // A compaction may take long, and values should be erased soon.
+        }
+        return stopping;
+    }
+
+    /** Called between the values and files of a step of erasures. It throws if the manifest must not change any more. */
+    private void pauseErasing() throws IOException {
+        erasing.progress();
+        flushMeanwhile();
+        if (index.failure() != null) {
+            throw new IOException(endReason(), index.failure());
+        }
+    }
+
+    private void flushMeanwhile() {
         compacting.progress();
         mending.progress();
         while (flushing.attempt()) {
             // One memtable after the other.
         }
-        while (erasing.attempt()) {
-            // A compaction may take long, and values should be erased soon.
-        }
-        return stopping;
     }
 
     private long newFileNumber() {

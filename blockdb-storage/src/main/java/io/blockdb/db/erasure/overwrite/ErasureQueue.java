@@ -3,14 +3,12 @@ package io.blockdb.db.erasure.overwrite;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.io.SequenceSet;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +55,7 @@ public final class ErasureQueue {
     private LongSupplier published = () -> 0;
 
     @GuardedBy("this")
-    private DerivedDataEraser derived = sequences -> {};
+    private DerivedDataEraser derived = (sequences, pause) -> {};
 
     /** Every entry of {@code _erasures} with a lower sequence was carried out. */
     @GuardedBy("this")
@@ -163,8 +161,15 @@ public final class ErasureQueue {
     /** Removes what was derived from values, before the ledger forgets them. */
     @FunctionalInterface
     public interface DerivedDataEraser {
-        /** @param sequences of the entries whose values are erased */
-        void erase(Collection<Long> sequences) throws IOException;
+        /** @param sequences of the entries whose values are erased, ascending. The ledger has them all */
+        void erase(long[] sequences, Pause pause) throws IOException;
+    }
+
+    /** What a long step calls often, and with no index locked, so that its thread can do more urgent work. */
+    @FunctionalInterface
+    public interface Pause {
+        /** @throws IOException if the step must end */
+        void run() throws IOException;
     }
 
     /**
@@ -180,12 +185,12 @@ public final class ErasureQueue {
     }
 
     /** Removes what was derived from values. */
-    void eraseDerived(Collection<Long> sequences) throws IOException {
+    void eraseDerived(long[] sequences, Pause pause) throws IOException {
         DerivedDataEraser others;
         synchronized (this) {
             others = derived;
         }
-        others.erase(sequences);
+        others.erase(sequences, pause);
     }
 
     /** Says that more erasures follow at once. Those that are pending wait for them, unless a thread waits for one. */
@@ -215,25 +220,33 @@ public final class ErasureQueue {
     }
 
     /** Erasures that readers see and that can be carried out, oldest first. */
-    public synchronized List<Long> due(int countMax) {
-        if (!loaded || pending.isEmpty()) {
-            return List.of();
-        }
-        long visible = published.getAsLong();
-        List<Long> due = new ArrayList<>();
-        for (long next = pending.next(0); next < visible && due.size() < countMax; next = pending.next(next + 1)) {
+    public synchronized long[] due(int countMax) {
+        LongStream.Builder due = LongStream.builder();
+        long visible = visible();
+        int count = 0;
+        for (long next = pending.next(0); next < visible && count < countMax; next = pending.next(next + 1)) {
             if (!stuck.containsKey(next)) {
                 due.add(next);
+                count++;
             }
         }
-        return due;
+        return due.build().toArray();
     }
 
-    /** These erasures were carried out and synced. The manifest records that next. */
-    void markCompleted(Collection<Long> erasures) {
+    /** The number of entries that readers see; 0 until erasures are carried out. */
+    synchronized long visible() {
+        return published.getAsLong();
+    }
+
+    /** These erasures were carried out and synced, except the unresolvable ones. The manifest records that next. */
+    void markCompleted(long[] erasures) {
         onOverwrite.run();
         synchronized (this) {
-            erasures.forEach(pending::remove);
+            for (long erasure : erasures) {
+                if (!stuck.containsKey(erasure)) {
+                    pending.remove(erasure);
+                }
+            }
             notifyAll();
         }
     }

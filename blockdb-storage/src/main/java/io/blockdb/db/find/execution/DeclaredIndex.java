@@ -85,14 +85,6 @@ final class DeclaredIndex {
         complete = true;
     }
 
-    /** Removes what the index has of a value that is being erased. */
-    void erase(byte[] key, long erased, byte[] value) throws IOException {
-        List<IndexKeys.Pair> pairs = keys().of(key, erased, value);
-        if (!pairs.isEmpty()) {
-            index.erase(erased, pairs);
-        }
-    }
-
     /** How many claims some writes have in this index. Stops counting at {@code most}. */
     int claims(List<Operation> operations, int most) {
         UniqueClaims claims = null;

@@ -10,6 +10,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
+import io.blockdb.db.erasure.overwrite.ErasureQueue;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.find.ParsedQuery;
@@ -27,13 +28,11 @@ import io.blockdb.db.state.ReadView;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
-import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -448,30 +447,10 @@ public final class FieldIndexes implements AutoCloseable {
     }
 
     /** Removes what the indexes have of values that are being erased. */
-    private void erase(Collection<Long> sequences) throws IOException {
+    private void erase(long[] sequences, ErasureQueue.Pause pause) throws IOException {
         Map<Long, DeclaredIndex> all = current();
         finishDrops();
-        if (all.isEmpty()) {
-            return;
-        }
-        for (long sequence : sequences) {
-            LedgerBlock block = state.ledger().blockOfSequence(sequence);
-            int number = (int) (sequence - block.header().firstSequence());
-            EntryLeaf leaf = block.leaf(number);
-            if (leaf.kind() != EntryLeaf.KIND_PUT || block.value(number).isErased()) {
-                continue; // A value that is gone had left the indexes before.
-            }
-            for (DeclaredIndex each : all.values()) {
-                if (leaf.isOf(each.table())) {
-                    try {
-                        each.erase(leaf.key(), sequence, block.value(number).value());
-                    } catch (IOException e) {
-                        repair(each, e);
-                        throw e;
-                    }
-                }
-            }
-        }
+        new FieldIndexEraser(this::repair, all.values(), state.ledger()).erase(sequences, pause);
     }
 
     // ---- Answering

@@ -89,7 +89,7 @@ class ErasureQueueTest {
         FutureTask<Boolean> waiter = new FutureTask<>(() -> isCarriedOut(queue, 1));
         new Thread(waiter).start();
         await("the waiting thread ends the gathering", () -> !queue.isGathering());
-        queue.markCompleted(List.of(1L));
+        queue.markCompleted(new long[] {1});
         assertTrue(waiter.get());
 
         for (long i = 0; i < ErasureQueue.STEP_MAX; i++) {

@@ -112,11 +112,6 @@ public final class DeadRanges {
         put(table.indexKey(key));
     }
 
-    /** As {@link #inserted(TableName, byte[])}, for an entry of any kind. */
-    public void inserted(TableName table, byte[] key, int kind) {
-        inserted(table, key);
-    }
-
     private synchronized void put(byte[] indexKey) {
         watches.forEach(tracker -> tracker.put(indexKey));
         Range[] now = ranges;

@@ -186,7 +186,7 @@ public final class FieldIndex implements AutoCloseable {
             index.insert(ENTRIES, key, 0, key.length, entry.sequence(), EntryLeaf.KIND_PUT, 0, entry.value(), null);
         }
         if (index.deadRanges().inUse()) {
-            entries.forEach(entry -> index.deadRanges().inserted(ENTRIES, entry.key(), EntryLeaf.KIND_PUT));
+            entries.forEach(entry -> index.deadRanges().inserted(ENTRIES, entry.key()));
         }
         inserted = end;
         count();

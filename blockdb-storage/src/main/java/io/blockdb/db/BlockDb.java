@@ -5,6 +5,7 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.erasure.RetentionSweeper;
+import io.blockdb.db.erasure.RevisionEraser;
 import io.blockdb.db.export.ProofExport;
 import io.blockdb.db.find.execution.FieldIndexVerifier;
 import io.blockdb.db.format.DataDirectory;
@@ -19,6 +20,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
@@ -358,6 +360,26 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
+     * Erases the values of all revisions of a key, or of all but the newest, and returns when they are overwritten on the disk.
+     * Each value gets its own erasure, as with {@link #erase}. The memory does not grow with their number.
+     *
+     * <p>The call covers the revisions that exist when it begins. Later ones stay, and the result counts them. If one of the
+     * values cannot be erased, none is. Only a crash, or a hold or rule that arrives meanwhile, stops the call halfway. Repeat
+     * it then: it erases what is left, and what was written since.
+     *
+     * @param reason as for {@link #erase}
+     * @param author who erases the values, or an empty string
+     * @throws RefusedException if the key has no revision, if a value has no salt, or if a {@link #retention} rule or a hold
+     *     protects one
+     * @throws IOException as {@link #awaitErased}
+     */
+    public ErasedRevisions eraseRevisions(
+            TableName table, byte[] key, RevisionScope scope, String reason, String author) throws IOException {
+        return new RevisionEraser(engine.state(), this::view, ifOpen().erasures, shard::firstCopyOf, table, key)
+                .erase(Objects.requireNonNull(scope, "scope"), some -> shard.erase(some, reason, author));
+    }
+
+    /**
      * Waits until an erased value is overwritten on the disk.
      *
      * @param erasure the result of {@link #erase}
@@ -375,6 +397,21 @@ public final class BlockDb implements AutoCloseable {
      */
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
         parts.erasures.list(view(), pendingOnly, visitor);
+    }
+
+    /**
+     * A page of {@link #erasures}. It ends early once its keys and reasons have about 1 MiB.
+     *
+     * @param pendingFrom the entries of {@code _erasures} from this sequence on count as pending too
+     * @param from the lowest erased sequence: 0, or {@link ErasurePage#next}
+     * @param countMax at least 1
+     * @hidden
+     */
+    @Internal
+    public ErasurePage erasurePage(boolean pendingOnly, long pendingFrom, long from, int countMax) throws IOException {
+        ReadView view = view();
+        view.checkComplete();
+        return parts.erasures.page(view, pendingOnly, pendingFrom, from, countMax);
     }
 
     /** Where copies of an entry's value may remain after the value is erased. The entry must be in the ledger. */

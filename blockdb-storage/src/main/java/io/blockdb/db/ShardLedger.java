@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -250,6 +251,7 @@ public final class ShardLedger {
 
     /**
      * Erases values of one key, and the intention of each that a part has written. Waits for open parts that read or write its key.
+     * Leaves out the values that are erased already.
      *
      * @throws LockedException if such a part does not end in time
      */
@@ -257,7 +259,7 @@ public final class ShardLedger {
         List<Operation> all = erasures(sequences, reason);
         for (int attempt = 1; ; attempt++) {
             try {
-                return writePath.system(all, author);
+                return eraseRest(all, author);
             } catch (LockedException e) {
                 if (attempt == ERASE_ATTEMPTS || Thread.currentThread().isInterrupted()) {
                     throw e;
@@ -265,6 +267,29 @@ public final class ShardLedger {
                 LockSupport.parkNanos(ERASE_PAUSE_NANOS);
             }
         }
+    }
+
+    /** The ledger refuses a batch that it has only in part, or within a larger one. */
+    private Commit eraseRest(List<Operation> erasures, String author) throws IOException {
+        try {
+            return writePath.system(erasures, author);
+        } catch (RefusedException e) {
+            if (e.reason() != RefusedException.Reason.PARTLY_STORED) {
+                throw e;
+            }
+            List<Operation> rest = IntStream.range(0, erasures.size())
+                    .filter(i -> !e.operations().contains(i))
+                    .mapToObj(erasures::get)
+                    .toList();
+            if (!rest.isEmpty()) {
+                return eraseRest(rest, author);
+            }
+        }
+        Commit first = writePath.system(erasures.subList(0, 1), author);
+        // The erasure of an intention directly follows that of its value.
+        long sequence = ((Operation.Erase) erasures.get(0)).sequence();
+        int entries = firstCopyOf(sequence) == sequence ? 1 : 2;
+        return new Commit(first.sequence(), entries, first.height(), first.blockHash(), first.timestamp(), true);
     }
 
     /** As {@link #erase} for a step of the background erasure, which does not wait for open parts. */

@@ -1,21 +1,23 @@
 package io.blockdb.db.erasure;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.ErasureCopies;
+import io.blockdb.db.ErasurePage;
 import io.blockdb.db.HistoryPage;
-import io.blockdb.db.KeyRange;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.Revision;
+import io.blockdb.db.erasure.overwrite.ErasureQueue;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.ErasureProtection;
-import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.io.FileSystem;
@@ -53,6 +55,7 @@ public final class ErasureOperations {
     private static final int AT_ONCE = 40;
 
     private static final int PAGE_REVISIONS = 1_000;
+    private static final int PAGE_ERASURES = 1_000;
     private static final int PAGE_BYTES = 1 << 20;
 
     private final LedgerState state;
@@ -72,10 +75,7 @@ public final class ErasureOperations {
      * guards against typing errors.
      */
     private void check(TableName table, byte[] key, long sequence) throws IOException {
-        if (table.isSystem()) {
-            throw refuse(
-                    "table '" + table + "' is BlockDB's own; its values are erased when they are replaced or revoked");
-        }
+        requireClientTable(table);
         long entries = state.published().entries();
         if (sequence < 0 || sequence >= entries) {
             throw refuse("there is no entry with sequence " + sequence + ": the newest has " + (entries - 1));
@@ -88,6 +88,13 @@ public final class ErasureOperations {
         if (!Arrays.equals(leaf.key(), key)) {
             throw refuse("the entry with sequence " + sequence + " belongs to another key of table '" + table
                     + "'; nothing was erased");
+        }
+    }
+
+    static void requireClientTable(TableName table) {
+        if (table.isSystem()) {
+            throw refuse(
+                    "table '" + table + "' is BlockDB's own; its values are erased when they are replaced or revoked");
         }
     }
 
@@ -199,14 +206,44 @@ public final class ErasureOperations {
 
     /** Passes every erasure that a view sees to a visitor, ordered by the sequence of the erased entry. */
     public void list(ReadView view, boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
-        try (KeyCursor cursor = view.cursor(SystemTables.ERASURES, KeyRange.all())) {
-            while (cursor.next()) {
-                boolean pending = state.index().erasures().isPending(cursor.sequence());
-                if (pending || !pendingOnly) {
-                    visitor.erasure(read(cursor.sequence(), cursor.key(), cursor.value(), pending));
+        for (long from = 0; from >= 0; ) {
+            ErasurePage page = page(view, pendingOnly, Long.MAX_VALUE, from, PAGE_ERASURES);
+            for (Erasure erasure : page.erasures()) {
+                visitor.erasure(erasure);
+            }
+            from = page.next();
+        }
+        view.checkComplete();
+    }
+
+    /** As {@code BlockDb.erasurePage}, but does not check that the ledger is complete. */
+    public ErasurePage page(ReadView view, boolean pendingOnly, long pendingFrom, long from, int countMax)
+            throws IOException {
+        state.index().checkReadable();
+        ErasureQueue queue = state.index().erasures();
+        // Pending erasures are recent, so their list need not read the SSTables of the past.
+        long since = pendingOnly ? Math.min(pendingFrom, queue.doneThrough(view.entries())) : 0;
+        List<Erasure> erasures = new ArrayList<>();
+        long bytes = 0;
+        try (EntryCursor cursor = state.index().cursorSince(SystemTables.ERASURES, since)) {
+            boolean there = cursor.seek(SystemTables.erasureKey(from), Long.MAX_VALUE);
+            for (; there; there = cursor.next()) {
+                long sequence = cursor.sequence();
+                boolean pending = sequence >= since && (sequence >= pendingFrom || queue.isPending(sequence));
+                if (sequence >= view.entries() || (pendingOnly && !pending)) {
+                    continue;
                 }
+                byte[] key = cursor.key();
+                if (erasures.size() == countMax || bytes >= PAGE_BYTES) {
+                    return new ErasurePage(erasures, SystemTables.erasedSequence(key, 0, key.length));
+                }
+                byte[] value = IndexValue.decode(cursor.valueArray(), cursor.valueOffset(), cursor.valueLength())
+                        .read(state.ledger());
+                bytes += value.length;
+                erasures.add(read(sequence, key, value, pending));
             }
         }
+        return new ErasurePage(erasures, -1);
     }
 
     private Erasure read(long sequence, byte[] key, byte[] value, boolean pending) throws IOException {

@@ -1,0 +1,189 @@
+package io.blockdb.db.erasure;
+
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.IndexHit;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Commit;
+import io.blockdb.db.ErasedRevisions;
+import io.blockdb.db.ErasureCopies;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.RevisionScope;
+import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.ReadView;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Erases the revisions of one key, as {@code BlockDb.eraseRevisions}. It proposes ordinary erasures, which every release
+ * decides alike, and holds one batch of them in memory.
+ *
+ * <p>The youngest value goes first. A hold covers the whole key, and {@code keep} protects the youngest values. So the ledger
+ * refuses the first batch if it would refuse any.
+ *
+ * <p>Threading: one thread. One object makes one call.
+ */
+public final class RevisionEraser {
+    /** So many erasures fit into one batch, also with the longest key and reason. */
+    private static final int BATCH = 100;
+
+    private final LedgerState state;
+    private final Supplier<ReadView> views;
+    private final ErasureOperations operations;
+    private final FirstCopy firstCopy;
+    private final TableName table;
+    private final byte[] key;
+
+    /** Finds the first entry that has the value of an entry. With shards, that may be an intention. */
+    @FunctionalInterface
+    public interface FirstCopy {
+        long of(long sequence) throws IOException;
+    }
+
+    /**
+     * A revision that is no delete.
+     *
+     * @param erasure the sequence of its erasure, or -1
+     */
+    private record Put(long sequence, boolean salted, long erasure) {
+        boolean hasValue() {
+            return erasure < 0;
+        }
+    }
+
+    public RevisionEraser(
+            LedgerState state,
+            Supplier<ReadView> views,
+            ErasureOperations operations,
+            FirstCopy firstCopy,
+            TableName table,
+            byte[] key) {
+        this.state = state;
+        this.views = views;
+        this.operations = operations;
+        this.firstCopy = firstCopy;
+        this.table = table;
+        this.key = key;
+    }
+
+    /** Returns when the values are overwritten. */
+    public ErasedRevisions erase(RevisionScope scope, ErasureOperations.Recorder recorder) throws IOException {
+        ErasureOperations.requireClientTable(table);
+        IndexHit newest = views.get().newest(table, key);
+        if (newest == null) {
+            throw new RefusedException(
+                    Reason.KEY_ABSENT, List.of(), "table '" + table + "' never had this key; nothing was erased");
+        }
+        long end = scope == RevisionScope.ALL ? newest.sequence() + 1 : newest.sequence();
+        long values = countErasable(end);
+        if (values > 0) {
+            Put youngest = putsBefore(end).get(0);
+            if (scope == RevisionScope.ALL && youngest.hasValue()) {
+                // Somebody may just be copying the current value. The erasure of one value follows such copies.
+                operations.erase(views, table, key, youngest.sequence(), recorder);
+            }
+            eraseBefore(end, recorder, values);
+        }
+        return finish(end, values, recorder);
+    }
+
+    /** The next puts before a sequence, newest first; empty if there are none. No cursor stays open during a write. */
+    private List<Put> putsBefore(long end) throws IOException {
+        List<Put> puts = new ArrayList<>(BATCH);
+        try (EntryCursor cursor = views.get().revisions(table)) {
+            boolean there = cursor.seek(key, end - 1);
+            for (; there && puts.size() < BATCH && ReadView.isAt(cursor, key); there = cursor.next()) {
+                IndexValue value = IndexValue.decode(cursor.valueArray(), cursor.valueOffset(), cursor.valueLength());
+                if (!value.isDelete()) {
+                    long erasure = value.isSalted() ? state.erasedBy(cursor.sequence(), Long.MAX_VALUE) : -1;
+                    puts.add(new Put(cursor.sequence(), value.isSalted(), erasure));
+                }
+            }
+        }
+        return puts;
+    }
+
+    private List<Put> after(List<Put> puts) throws IOException {
+        return putsBefore(puts.get(puts.size() - 1).sequence());
+    }
+
+    /** @throws RefusedException if one of the values before a sequence has no salt */
+    private long countErasable(long end) throws IOException {
+        long values = 0;
+        for (List<Put> puts = putsBefore(end); !puts.isEmpty(); puts = after(puts)) {
+            for (Put put : puts) {
+                if (!put.salted()) {
+                    throw new RefusedException(
+                            Reason.NOT_ERASABLE,
+                            List.of(),
+                            "the value at sequence " + put.sequence() + " was written while table '" + table
+                                    + "' was not erasable, so nothing was erased; erase other values one by one");
+                }
+                values += put.hasValue() ? 1 : 0;
+            }
+        }
+        return values;
+    }
+
+    private void eraseBefore(long end, ErasureOperations.Recorder recorder, long values) throws IOException {
+        List<Put> puts = putsBefore(end);
+        while (!puts.isEmpty()) {
+            try (ErasureGroup group = new ErasureGroup(state)) {
+                for (; !puts.isEmpty() && !group.isFull(); puts = after(puts)) {
+                    List<Long> batch = puts.stream()
+                            .filter(Put::hasValue)
+                            .map(Put::sequence)
+                            .toList();
+                    if (!batch.isEmpty()) {
+                        group.add(recorder.erase(batch));
+                    }
+                }
+                group.await();
+            } catch (RefusedException e) {
+                throw withProgress(e, values - countErasable(end), values);
+            }
+        }
+    }
+
+    /** A hold or a rule can arrive between two batches. */
+    private static RefusedException withProgress(RefusedException refusal, long erased, long values) {
+        return erased == 0 || refusal.reason() != Reason.RETAINED
+                ? refusal
+                : new RefusedException(
+                        refusal.reason(),
+                        List.of(),
+                        refusal.getMessage() + "; that began meanwhile, after " + erased + " of " + values
+                                + " values were erased");
+    }
+
+    /** Also waits for the erasures of earlier calls, which a crash may have left unfinished. */
+    private ErasedRevisions finish(long end, long erased, ErasureOperations.Recorder recorder) throws IOException {
+        long remaining = 0;
+        long oldest = Long.MAX_VALUE;
+        Put last = null;
+        for (List<Put> puts = putsBefore(state.published().entries()); !puts.isEmpty(); puts = after(puts)) {
+            for (Put put : puts) {
+                if (put.hasValue()) {
+                    assert put.sequence() >= end : put;
+                    remaining++;
+                } else if (put.sequence() < end) {
+                    state.index().erasures().await(put.erasure());
+                    oldest = put.sequence();
+                    last = last == null || put.erasure() > last.erasure() ? put : last;
+                }
+            }
+        }
+        if (last == null) {
+            return new ErasedRevisions(0, remaining, null, new ErasureCopies(List.of(), List.of()));
+        }
+        // This writes nothing. Its answer also names the erasure of an intention, which is carried out last.
+        Commit found = recorder.erase(List.of(last.sequence()));
+        operations.await(found);
+        Commit commit = new Commit(
+                found.sequence(), found.entries(), found.height(), found.blockHash(), found.timestamp(), erased == 0);
+        return new ErasedRevisions(erased, remaining, commit, operations.copiesOf(firstCopy.of(oldest)));
+    }
+}

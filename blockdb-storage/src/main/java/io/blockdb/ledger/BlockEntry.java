@@ -41,6 +41,11 @@ public record BlockEntry(byte[] leaf, byte[] leafHash, StoredValue value) {
         return saltLength(leaf, 0);
     }
 
+    /** How many zeros stand for value and salt, if the value is erased; otherwise 0. */
+    public long erasedLength() {
+        return value.isErased() ? (long) valueLength() + saltLength() : 0;
+    }
+
     /** Whether the value gets its own frame. */
     boolean isFramed(int inlineValueLimit) {
         return isFramed(leaf, 0, inlineValueLimit);

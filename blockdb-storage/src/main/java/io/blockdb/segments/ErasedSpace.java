@@ -47,9 +47,17 @@ public final class ErasedSpace {
         return new TreeMap<>(loaded());
     }
 
+    /** The number of one segment. */
+    public synchronized long of(long segment) throws IOException {
+        return loaded().getOrDefault(segment, 0L);
+    }
+
     /** Changes the number of a segment, in memory. */
     public synchronized void add(long segment, long difference) throws IOException {
-        changed |= loaded().merge(segment, difference, Long::sum) < UNKNOWN;
+        // Two threads may take the same bytes off.
+        long sum = Math.max(0, of(segment) + difference);
+        changed |= sum < UNKNOWN;
+        loaded().put(segment, sum);
         loaded().remove(segment, 0L);
     }
 

@@ -5,6 +5,7 @@ import io.blockdb.base.Position;
 import io.blockdb.db.Applied;
 import io.blockdb.db.Proposal;
 import io.blockdb.db.Timings;
+import io.blockdb.db.erasure.overwrite.CopyThinner;
 import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.rules.BatchDecider;
@@ -37,14 +38,16 @@ public final class BlockAppender {
     private final UniqueIndexes unique;
     private final BlockIndexer indexer;
     private final LastBlockCache lastBlock;
+    private final CopyThinner thinner;
 
-    public BlockAppender(LedgerState state, UniqueIndexes unique) {
+    public BlockAppender(LedgerState state, UniqueIndexes unique, CopyThinner thinner) {
         this.state = state;
         this.ledger = state.ledger();
         this.index = state.index();
         this.catalog = state.catalog();
         this.timings = state.timings();
         this.unique = unique;
+        this.thinner = thinner;
         this.indexer = new BlockIndexer(index, ledger);
         this.lastBlock = new LastBlockCache(ledger);
     }
@@ -103,20 +106,25 @@ public final class BlockAppender {
 
     /** As {@code Engine.appendVerified}. */
     public void appendVerified(LedgerBlock block) throws IOException {
+        state.checkWritable();
+        thinner.makeRoom();
         index.writeStalls().await();
+        VerifiedBlock verified;
+        Ledger.AppendResult appended;
         index.commitLock().lock();
         try {
             state.checkWritable();
             LedgerPoint before = ledger.head();
-            VerifiedBlock verified = VerifiedBlock.of(
+            verified = VerifiedBlock.of(
                     block, before == null ? Ledger.GENESIS : before, state.ledgerId(), catalog, state.level());
-            appendChecked(verified);
+            appended = appendChecked(verified);
         } finally {
             index.commitLock().unlock();
         }
+        thinner.appended(appended.place(), verified.entries());
     }
 
-    private void appendChecked(VerifiedBlock verified) throws IOException {
+    private Ledger.AppendResult appendChecked(VerifiedBlock verified) throws IOException {
         LedgerPoint before = ledger.head();
         try {
             ledger.keepFree(index.unflushedBytes());
@@ -125,6 +133,7 @@ public final class BlockAppender {
             begin = timings.record(Timings.Stage.WRITE, begin);
             insert(verified, appended);
             timings.record(Timings.Stage.INDEX, begin);
+            return appended;
         } catch (IOException e) {
             state.failUnlessUnchanged(before, e);
             throw e;

@@ -1,44 +1,34 @@
 package io.blockdb.db.erasure;
 
-import io.blockdb.base.BlockPlace;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Options;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
+import io.blockdb.db.erasure.overwrite.CopyThinner;
 import io.blockdb.db.erasure.overwrite.ErasureQueue;
+import io.blockdb.db.erasure.overwrite.SegmentThinner;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadViewFactory;
 import io.blockdb.io.FileSystem;
-import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerFileStats;
 import io.blockdb.segments.ErasedSpace;
-import io.blockdb.segments.SegmentFile;
-import io.blockdb.segments.ThinFileWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CancellationException;
 
 /**
  * Frees the space of erased values: it replaces their segments by thin files. Each member does that for itself, and no
- * block changes. A rewrite costs as much as the segment is long, so small gains wait.
+ * block changes. A rewrite costs as much as the segment is long, so small gains wait. {@link SegmentThinner} does it.
  *
  * <p>Threading: any thread. Its duty starts when the ledger has an erasure.
  */
 public final class SpaceReclaimer {
-    /** A rewrite frees at least this much, and a hundredth of the file. */
-    private static final long GAIN_MIN = 64 << 10;
-
-    /** Sealing the last segment for less would soon leave many small files. */
-    private static final long PROMPT_SEAL_GAIN_MIN = 4 << 20;
-
     /** How often a segment is rewritten for less than a quarter of its file. */
     private static final Duration SMALL_GAIN_INTERVAL = Duration.ofDays(1);
 
@@ -52,6 +42,7 @@ public final class SpaceReclaimer {
     private final LedgerFileStats segments;
     private final ErasedSpace space;
     private final ErasureQueue erasures;
+    private final SegmentThinner thinner;
     private final Duty duty;
 
     /** The monotonic time of each segment's last rewrite for a small gain. */
@@ -68,6 +59,7 @@ public final class SpaceReclaimer {
         this.segments = state.ledger().fileStats();
         this.space = state.ledger().erasedSpace();
         this.erasures = state.index().erasures();
+        this.thinner = new SegmentThinner(state.ledger(), options, new Owner());
         this.duty = state.duties()
                 .add(new Duty("thinning", "freeing the space of erased values", () -> round(false))
                         .every(Duration.ofSeconds(3))
@@ -82,6 +74,16 @@ public final class SpaceReclaimer {
                 duty.start();
             }
         }
+    }
+
+    /** Makes what thins the blocks that come from another member. */
+    public CopyThinner copyThinner() {
+        return new CopyThinner(state.ledger(), thinner, options);
+    }
+
+    /** Waits for a rewrite that another thread has begun. Call it after the duty has stopped, which cancels that. */
+    public void stop() {
+        thinner.stop();
     }
 
     /** Rewrites the segments that are worth it. One that fails does not hold up the others. */
@@ -120,35 +122,24 @@ public final class SpaceReclaimer {
     }
 
     private boolean isDue(long number, long gain, boolean atOnce) throws IOException {
-        if (gain < GAIN_MIN || state.hasFailed()) {
+        if (gain < SegmentThinner.GAIN_MIN || state.hasFailed()) {
             return false;
         }
-        long size = storedSize(number);
+        long size = thinner.storedSize(number);
         Long last = rewrittenAt.get(isLast(number) ? LAST : number);
-        return isWorthwhile(isLast(number) ? Math.min(gain, size) : gain, size)
+        return SegmentThinner.isWorthwhile(isLast(number) ? Math.min(gain, size) : gain, size)
                 && (atOnce
                         || last == null
-                        || isLarge(number, gain, size)
+                        || isLarge(isLast(number), gain, size)
                         || nanos() - last >= SMALL_GAIN_INTERVAL.toNanos());
     }
 
-    private static boolean isWorthwhile(long gain, long size) {
-        return gain >= Math.max(GAIN_MIN, size / 100);
-    }
-
-    private boolean isLarge(long number, long gain, long size) {
-        return gain >= Math.max(size / 4, isLast(number) ? PROMPT_SEAL_GAIN_MIN : 0);
+    private static boolean isLarge(boolean last, long gain, long size) {
+        return gain >= Math.max(size / 4, last ? SegmentThinner.PROMPT_SEAL_GAIN_MIN : 0);
     }
 
     private boolean isLast(long number) {
         return number == segments.segments();
-    }
-
-    /** Without the zeros that are written ahead in the last segment. */
-    private long storedSize(long number) throws IOException {
-        BlockPlace end =
-                Objects.requireNonNullElse(state.head(), Ledger.GENESIS).place();
-        return isLast(number) && end.segment() == number ? end.offset() : fileSystem.size(segments.path(number));
     }
 
     private long nanos() {
@@ -157,36 +148,16 @@ public final class SpaceReclaimer {
 
     /** Measures a segment, and rewrites it if the hint was right. Returns false if the disk has no room. */
     private boolean reclaim(long number, long hint) throws IOException {
-        Path path = segments.path(number);
-        ThinFileWriter writer = new ThinFileWriter(fileSystem, path);
-        replace(number, writer, false);
-        long size = storedSize(number);
-        long gain = 0;
-        // Backups share the files of segments without erasable values.
-        if (hasErasures(number)) {
-            try (SegmentFile file = SegmentFile.open(fileSystem, path)) {
-                gain = Math.max(
-                        0, size - ThinFileWriter.write(file, file.isThin() ? file.size() : size, null, this::progress));
-            }
+        boolean last = isLast(number);
+        long size = thinner.storedSize(number);
+        // Backups share the files of segments without erasable values. A known number comes from erased values, also
+        // from
+        // copied ones whose erasures readers do not see yet.
+        long gain = thinner.thin(number, hint < ErasedSpace.UNKNOWN || hasErasures(number));
+        if (gain > 0 && !isLarge(last, gain, size)) {
+            rewrittenAt.put(last ? LAST : number, nanos());
         }
-        if (!isWorthwhile(gain, size)) {
-            // Half of it, so that the next few erasures do not have the segment measured again.
-            space.add(number, gain / 2 - hint);
-            return true;
-        }
-        // This may use a part of the reserve, because it is the way out of a full disk.
-        if (fileSystem.usableSpace(path) < size - gain + options.diskReserve() / 2) {
-            return false;
-        }
-        long key = isLast(number) ? LAST : number;
-        boolean small = !isLarge(number, gain, size);
-        seal(number);
-        replace(number, writer, true);
-        if (small) {
-            rewrittenAt.put(key, nanos());
-        }
-        space.add(number, -hint);
-        return true;
+        return gain != SegmentThinner.NO_ROOM;
     }
 
     private boolean hasErasures(long number) throws IOException {
@@ -198,40 +169,45 @@ public final class SpaceReclaimer {
         }
     }
 
-    private void seal(long number) throws IOException {
-        if (isLast(number)) {
-            state.change(() -> {
-                if (isLast(number)) {
-                    state.ledger().rollSegment();
-                }
-                return number;
-            });
-        }
-    }
-
-    /** @param rewrite if not, it only removes what an interrupted rewrite has left */
-    private void replace(long number, ThinFileWriter writer, boolean rewrite) throws IOException {
-        Closeable cleanUp = () -> {
-            if (!state.hasFailed()) {
-                writer.removeCopies();
+    /** The open database as the owner of its ledger. */
+    private final class Owner implements SegmentThinner.Owner {
+        @Override
+        public void seal(long number) throws IOException {
+            if (isLast(number)) {
+                state.change(() -> {
+                    if (isLast(number)) {
+                        state.ledger().rollSegment();
+                    }
+                    return number;
+                });
             }
-        };
-        erasures.overwriteLock().lock();
-        try (cleanUp) {
-            if (rewrite) {
-                writer.prepare(this::progress);
-                segments.install(number, writer, state::fail);
-            }
-        } finally {
-            erasures.overwriteLock().unlock();
-            state.index().wake();
         }
-    }
 
-    private void progress(long unusedBytes) {
-        duty.progress();
-        if (duty.isCancelled()) {
-            throw new CancellationException("the database is closing");
+        @Override
+        public Closeable pauseErasures() {
+            erasures.overwriteLock().lock();
+            return () -> {
+                erasures.overwriteLock().unlock();
+                state.index().wake();
+            };
+        }
+
+        @Override
+        public void fail(IOException cause) {
+            state.fail(cause);
+        }
+
+        @Override
+        public boolean hasFailed() {
+            return state.hasFailed();
+        }
+
+        @Override
+        public void progress() {
+            duty.progress();
+            if (duty.isCancelled()) {
+                throw new CancellationException("the database is closing");
+            }
         }
     }
 }

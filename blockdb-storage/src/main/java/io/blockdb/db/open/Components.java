@@ -96,18 +96,18 @@ public final class Components implements Closeable {
         this.maintenance = opened.maintenance();
         this.recoveryNotes = List.copyOf(opened.notes());
         this.fieldIndexes = new FieldIndexes(directory, options, state);
-        this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes));
+        this.blocks = new BlockInfoCache(state);
+        this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
+        this.reclaimer = new SpaceReclaimer(state, views, options);
+        this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes), reclaimer.copyThinner());
         this.replication = replicating.apply(appender);
         this.writePath = new WritePath(state, fieldIndexes, options, replication);
         this.scrubber = new Scrubber(directory, options, state, state.duties());
         SystemTableWriter own = operations -> writePath.system(operations, "");
         this.signing = new SigningService(directory, options, state, own, replication, state.duties());
         this.provers = new TableProvers(directory, options, state, signing, own, replication);
-        this.blocks = new BlockInfoCache(state);
-        this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
         this.erasures =
                 new ErasureOperations(state, directory, options.environment().fileSystem());
-        this.reclaimer = new SpaceReclaimer(state, views, options);
         this.frameIndexes = new FrameIndexWriter(state, options, state.duties());
         this.statistics = new StatsReader(directory, options, state, maintenance, recoveryNotes);
     }
@@ -219,6 +219,7 @@ public final class Components implements Closeable {
     public void close() throws IOException {
         // Duties may write, so they end before the writes do. Those that writers wait for end below.
         state.duties().stop();
+        reclaimer.stop();
         provers.close();
         signing.stop();
         writePath.close();

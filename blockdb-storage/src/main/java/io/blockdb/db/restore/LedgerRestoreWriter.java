@@ -11,6 +11,8 @@ import io.blockdb.db.backup.BucketFormat.Values;
 import io.blockdb.db.backup.BucketLedgerVerifier;
 import io.blockdb.db.backup.BucketObjects;
 import io.blockdb.db.backup.LossReport;
+import io.blockdb.db.erasure.overwrite.CopyThinner;
+import io.blockdb.db.erasure.overwrite.SegmentThinner;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
@@ -54,6 +56,7 @@ final class LedgerRestoreWriter implements Closeable {
     private final FileSystem fileSystem;
     private final DataDirectory directory;
     private final Ledger ledger;
+    private final CopyThinner thinner;
     private final long lastHeight;
     private final long lastTime;
     private final BucketErasures erasures = new BucketErasures();
@@ -79,6 +82,44 @@ final class LedgerRestoreWriter implements Closeable {
         } catch (IOException | RuntimeException | Error e) {
             directory.closeAfter(e);
             throw e;
+        }
+        this.thinner = new CopyThinner(ledger, new SegmentThinner(ledger, options, new SoleOwner(ledger)), options);
+    }
+
+    /** Nobody else uses the ledger, and no value is overwritten before it is closed. */
+    private static final class SoleOwner implements SegmentThinner.Owner {
+        private final Ledger ledger;
+        private boolean undecided;
+
+        SoleOwner(Ledger ledger) {
+            this.ledger = ledger;
+        }
+
+        @Override
+        public void seal(long number) throws IOException {
+            if (number == ledger.fileStats().segments()) {
+                ledger.rollSegment();
+            }
+        }
+
+        @Override
+        public Closeable pauseErasures() {
+            return () -> {};
+        }
+
+        @Override
+        public void fail(IOException cause) {
+            undecided = true;
+        }
+
+        @Override
+        public boolean hasFailed() {
+            return undecided || ledger.failure() != null;
+        }
+
+        @Override
+        public void progress() {
+            // A restore counts the bytes of the backup.
         }
     }
 
@@ -135,7 +176,8 @@ final class LedgerRestoreWriter implements Closeable {
             }
         }
         if (wanted) {
-            ledger.append(header, entries, block.position());
+            thinner.makeRoom();
+            thinner.appended(ledger.append(header, entries, block.position()).place(), entries);
             note(block, values);
         } else if (end.blocks() == 0) {
             throw new IllegalArgumentException("the ledger began after that time, so there is nothing to restore");

@@ -1,5 +1,6 @@
 /**
- * Overwrites erased values in the ledger. The thread that maintains the index does this work.
+ * Overwrites erased values in the ledger. The thread that maintains the index does this work. Also replaces
+ * segments by thin files, which frees the space of these values.
  *
  * <p>Not API: it may change without notice. Programs use {@code io.blockdb.db}.
  */

@@ -72,6 +72,12 @@ class SmallHeapTest {
         }
     }
 
+    @Test
+    @Tag("full")
+    void aRecordWithManyRevisionsIsErased() throws Exception {
+        assertEquals(List.of("found 99999 erased, 99999 listed, 1 left"), run(RevisionsHeapTarget.class, 40));
+    }
+
     private Options fit(Options asked, long megabytes) {
         notes.clear();
         return HeapSizing.fit(asked, megabytes * MEGABYTE, notes);

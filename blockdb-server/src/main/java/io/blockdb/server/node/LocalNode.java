@@ -3,8 +3,10 @@ package io.blockdb.server.node;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
+import io.blockdb.db.ErasedRevisions;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.Principals;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.db.Stats;
 import io.blockdb.ledger.DiskFullException;
 import java.io.IOException;
@@ -69,6 +71,12 @@ abstract class LocalNode implements Node {
             db.awaitErased(commit);
             return commit;
         });
+    }
+
+    @Override
+    public ErasedRevisions eraseRevisions(
+            TableName table, byte[] key, RevisionScope scope, String reason, String author) throws IOException {
+        return waiting(db -> db.eraseRevisions(table, key, scope, reason, author));
     }
 
     @Override

@@ -5,8 +5,10 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DutyStatus;
+import io.blockdb.db.ErasedRevisions;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.Principals;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.db.Stats;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.service.Consistency;
@@ -77,6 +79,10 @@ public interface Node extends Replica, AutoCloseable {
 
     /** As {@link BlockDb#erase}; returns once the value is overwritten. */
     Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException;
+
+    /** As {@link BlockDb#eraseRevisions}. */
+    ErasedRevisions eraseRevisions(TableName table, byte[] key, RevisionScope scope, String reason, String author)
+            throws IOException;
 
     /**
      * Waits until all members that answer have overwritten an erased value and deleted it from their Raft logs, or until the time is

@@ -6,14 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
+import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.SigningKey;
+import io.blockdb.proof.StateQuestion;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +52,28 @@ final class StatsVerifyTest {
                 lines.subList(0, 6));
         assertTrue(lines.stream().anyMatch(line -> line.matches("  Blocks: +1, newest of height 0")), lines::toString);
         cli.run("get", "k").failed(1, "Key not found");
+    }
+
+    @Test
+    void verifyBuildsRunsInTheGivenDirectory() throws IOException {
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
+            for (int first = 0; first < 70_000; first += 10_000) {
+                WriteBatch batch = new WriteBatch();
+                for (int i = first; i < first + 10_000; i++) {
+                    batch.put(TableName.DEFAULT, ("k" + i).getBytes(UTF_8), new byte[1]);
+                }
+                db.write(batch);
+            }
+            db.provedTables().set(TableName.DEFAULT, true, "");
+            db.provedTables().prove(StateQuestion.prefix(TableName.DEFAULT, new byte[0]), 1);
+        }
+        Path scratch = temp.resolve("scratch");
+        cli.run("verify", "--temp-dir", scratch.toString())
+                .failed(2, "Error: --temp-dir: " + scratch + " is not a directory that this user may write to");
+        Files.setLastModifiedTime(Files.createDirectory(scratch), FileTime.fromMillis(0));
+        cli.run("verify", "--temp-dir", scratch.toString()).done();
+        assertTrue(Files.getLastModifiedTime(scratch).toMillis() > 0, "it was used");
+        Files.delete(scratch); // Fails unless it is empty again.
     }
 
     @Test

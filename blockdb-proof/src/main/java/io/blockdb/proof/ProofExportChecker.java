@@ -4,11 +4,13 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -40,10 +42,15 @@ public final class ProofExportChecker {
         END
     }
 
+    private static final int PAGE = 4096;
+    private static final int SEQUENCES_SHOWN = 10;
+
     private final CheckpointVerifier trusted;
     private final MerkleTree tree = new MerkleTree();
     private final Set<String> keysOfLedger = new HashSet<>();
-    private final Set<Long> withoutValue = new TreeSet<>();
+
+    /** The entries whose value is missing, until an entry erases it: a bitmap for each page of sequences that has any. */
+    private final NavigableMap<Long, BitSet> withoutValue = new TreeMap<>();
 
     private State state = State.BEGIN;
     private long line;
@@ -280,7 +287,9 @@ public final class ProofExportChecker {
                 problem = "the value is missing, and without a salt it cannot have been erased";
             }
             if (!leaf.table().isWithheld()) {
-                withoutValue.add(entries);
+                withoutValue
+                        .computeIfAbsent(entries / PAGE, page -> new BitSet())
+                        .set((int) (entries % PAGE));
             }
         } else if (salt.length != leaf.saltLength() || value.length != leaf.valueLength()) {
             problem = "value and salt have " + value.length + " and " + salt.length + " bytes, the entry says "
@@ -302,12 +311,25 @@ public final class ProofExportChecker {
             return;
         }
         if (table.toString().equals(ERASURES) && leaf.key().length == Long.BYTES) {
-            if (withoutValue.remove(ByteBuffer.wrap(leaf.key()).getLong())) {
+            if (explain(ByteBuffer.wrap(leaf.key()).getLong())) {
                 erased++;
             }
         } else if (table.toString().equals(KEYS) && value != null) {
             keysOfLedger.add(new String(leaf.key(), StandardCharsets.UTF_8));
         }
+    }
+
+    /** Takes note of an erasure. Returns whether the value was missing. */
+    private boolean explain(long sequence) {
+        BitSet page = sequence < 0 ? null : withoutValue.get(sequence / PAGE);
+        if (page == null || !page.get((int) (sequence % PAGE))) {
+            return false;
+        }
+        page.clear((int) (sequence % PAGE));
+        if (page.isEmpty()) {
+            withoutValue.remove(sequence / PAGE);
+        }
+        return true;
     }
 
     private void endBlock(BlockHeader block) throws ProofException {
@@ -348,11 +370,14 @@ public final class ProofExportChecker {
                     "the file holds " + entries + " entries, its first line says " + entriesStated);
         }
         if (!withoutValue.isEmpty()) {
-            List<Long> some = new ArrayList<>(withoutValue).subList(0, Math.min(10, withoutValue.size()));
+            List<Long> some = withoutValue.entrySet().stream()
+                    .flatMap(page -> page.getValue().stream().mapToObj(bit -> page.getKey() * PAGE + bit))
+                    .limit(SEQUENCES_SHOWN + 1)
+                    .toList();
             throw refuse(
                     ProofException.Step.VALUE,
-                    "values are missing, but no entry erases them: sequences " + some
-                            + (withoutValue.size() > some.size() ? " and more" : ""));
+                    "values are missing, but no entry erases them: sequences "
+                            + (some.size() > SEQUENCES_SHOWN ? some.subList(0, SEQUENCES_SHOWN) + " and more" : some));
         }
         state = State.CHECKPOINT;
     }

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,6 +21,8 @@ public final class VerifyScope {
     private final @Nullable TableName table;
     private final byte @Nullable [] key;
     private final List<RootClaim> claims;
+    private final @Nullable Path tempDirectory;
+    private final long keptFree;
 
     /**
      * All tables, starting at a block.
@@ -30,34 +33,73 @@ public final class VerifyScope {
      * @throws IllegalArgumentException if the height is negative
      */
     public VerifyScope(long fromHeight, boolean quick) {
-        this(fromHeight, quick, null, null, List.of());
+        this(fromHeight, quick, null, null, List.of(), null, 0);
         if (fromHeight < 0) {
             throw new IllegalArgumentException("there is no block " + fromHeight);
         }
     }
 
     private VerifyScope(
-            long fromHeight, boolean quick, @Nullable TableName table, byte @Nullable [] key, List<RootClaim> claims) {
+            long fromHeight,
+            boolean quick,
+            @Nullable TableName table,
+            byte @Nullable [] key,
+            List<RootClaim> claims,
+            @Nullable Path tempDirectory,
+            long keptFree) {
         this.fromHeight = fromHeight;
         this.quick = quick;
         this.table = table;
         this.key = key;
         this.claims = claims;
+        this.tempDirectory = tempDirectory;
+        this.keptFree = keptFree;
     }
 
     /** The same scope, limited to the entries of one table. */
     public VerifyScope withTable(TableName only) {
-        return new VerifyScope(fromHeight, quick, only, key, claims);
+        return new VerifyScope(fromHeight, quick, only, key, claims, tempDirectory, keptFree);
     }
 
     /** The same scope, limited to the entries of one key. */
     public VerifyScope withKey(TableName onlyTable, byte[] onlyKey) {
-        return new VerifyScope(fromHeight, quick, onlyTable, onlyKey.clone(), claims);
+        return new VerifyScope(fromHeight, quick, onlyTable, onlyKey.clone(), claims, tempDirectory, keptFree);
     }
 
     /** The same scope, with checkpoints from other sources that the ledger must match. */
     public VerifyScope withClaims(List<RootClaim> more) {
-        return new VerifyScope(fromHeight, quick, table, key, List.copyOf(more));
+        return new VerifyScope(fromHeight, quick, table, key, List.copyOf(more), tempDirectory, keptFree);
+    }
+
+    /**
+     * The same scope, with the directory for the temporary files of proved tables. Without it, a database that is open for
+     * writing uses its own directory, and any other uses the system's temporary directory. A server ignores it.
+     */
+    public VerifyScope withTempDirectory(Path directory) {
+        return new VerifyScope(fromHeight, quick, table, key, claims, directory, keptFree);
+    }
+
+    /**
+     * The same scope, with the number of bytes that the temporary files must leave free on their disk. If they do not fit,
+     * the verification throws a {@code DiskFullException}. They always leave room for the writes of this process.
+     *
+     * @throws IllegalArgumentException if the number is negative
+     */
+    public VerifyScope withKeptFree(long bytes) {
+        if (bytes < 0) {
+            throw new IllegalArgumentException("the bytes to keep free must not be negative, found " + bytes);
+        }
+        return new VerifyScope(fromHeight, quick, table, key, claims, tempDirectory, bytes);
+    }
+
+    /** The directory for temporary files, or null for the default. */
+    public @Nullable Path tempDirectory() {
+        return tempDirectory;
+    }
+
+    /** The number of bytes that temporary files leave free. */
+    public long keptFree() {
+        return keptFree;
     }
 
     /** The first block to check. */

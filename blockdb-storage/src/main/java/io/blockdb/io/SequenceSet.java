@@ -16,6 +16,7 @@ public final class SequenceSet {
     public static final long NONE = Long.MAX_VALUE;
 
     private static final int PAGE = 4096;
+    private static final int SHOWN = 10;
 
     private final NavigableMap<Long, BitSet> pages = new TreeMap<>();
     private long size;
@@ -79,6 +80,12 @@ public final class SequenceSet {
     /** All sequences, in order. */
     public LongStream stream() {
         return LongStream.iterate(next(0), sequence -> sequence != NONE, sequence -> next(sequence + 1));
+    }
+
+    /** The first few sequences, for a message. */
+    @Override
+    public String toString() {
+        return stream().limit(SHOWN).boxed().toList() + (size > SHOWN ? " and " + (size - SHOWN) + " more" : "");
     }
 
     public long size() {

@@ -7,6 +7,7 @@ import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.RandomAccessBytes;
 import io.blockdb.io.ReadableFile;
+import io.blockdb.io.SequenceSet;
 import io.blockdb.io.WritableFile;
 import io.blockdb.segments.SegmentFile;
 import io.blockdb.segments.ThinFileWriter;
@@ -17,7 +18,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +82,7 @@ public final class LedgerCopy {
      *     copy erased. The entry is after the end of the copy, so the copy must be extended
      * @param erasedKept number of values that are still in the target although entries of the copy erased them
      */
-    public record Result(List<File> files, SortedSet<Long> unexplained, long erasedKept) {}
+    public record Result(List<File> files, SequenceSet unexplained, long erasedKept) {}
 
     /**
      * @param source the ledger directory to copy from

@@ -5,13 +5,16 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.SequenceSet;
 import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,10 +47,13 @@ public final class LedgerRepairer {
     private final List<SegmentRepairPlan.Patch> unproven = new ArrayList<>();
 
     /**
-     * Blocks of the ledger that are valid except for missing values, which may have been erased. The copy has these
-     * blocks with the values.
+     * An earlier examination, which knows all erasures and losses; null during the first one. The entry that erases a
+     * value comes after the value, so only a second examination can tell which missing values to take from the copy.
      */
-    private final List<ValuePatch> refills = new ArrayList<>();
+    private @Nullable LedgerRepairer earlier;
+
+    /** Whether the copy has the values that a block of the ledger lacks. */
+    private boolean canRefill;
 
     private final MissingValueCheck values = new MissingValueCheck();
 
@@ -75,14 +81,6 @@ public final class LedgerRepairer {
      * @param toSequence sequence number of the next valid entry; -1 if unknown
      */
     public record LostRange(String file, long fromHeight, long toHeight, long fromSequence, long toSequence) {}
-
-    /**
-     * A block of the ledger that lacks values.
-     *
-     * @param patch the same block in the copy
-     * @param lacking the values that only the ledger's own block lacks
-     */
-    private record ValuePatch(SegmentRepairPlan.Patch patch, MissingValueCheck lacking) {}
 
     /**
      * The result of the examination.
@@ -147,18 +145,19 @@ public final class LedgerRepairer {
                         Segment.displayName(from.place().segment()), from.blocks(), -1, from.entries(), -1));
             }
         }
-        // All erasures are known now. Only values that were not erased are taken from the copy.
-        for (ValuePatch refill : refills) {
-            // A lost block may have erased the value. So a value that is completely erased stays erased.
-            boolean mayBeErased = !lost.isEmpty() && refill.lacking().anyGone();
-            if (mayBeErased || values.explains(refill.lacking())) {
-                refill.patch().drop();
-                values.add(refill.lacking());
-            }
+        SequenceSet unexplained = values.unexplained();
+        if (earlier == null && canRefill && !unexplained.isEmpty()) {
+            LedgerRepairer second =
+                    new LedgerRepairer(fileSystem, directory, copy, ledgerId, evidence, anchor, copyFirst, progress);
+            second.earlier = this;
+            return second.run();
         }
         plans.removeIf(plan -> !plan.changes());
         plans.forEach(plan -> plan.blank(values::isErased));
-        return new Result(List.copyOf(plans), List.copyOf(lost), values.unexplained());
+        return new Result(
+                List.copyOf(plans),
+                List.copyOf(lost),
+                unexplained.stream().boxed().collect(Collectors.toCollection(TreeSet::new)));
     }
 
     private long lastSegment() throws IOException {
@@ -258,7 +257,7 @@ public final class LedgerRepairer {
             // A value may have been erased in the ledger, in the copy or in both. The entry that erased it comes later.
             block = own.blockAfterOrWithout(point);
             if (block != null && taken != null && taken.hash().equals(block.hash())) {
-                refill(block, plan.patch(taken, point), taken);
+                refill(plan, point, block, taken);
                 return block;
             }
             if (block != null && !copyFirst) {
@@ -279,12 +278,25 @@ public final class LedgerRepairer {
         return taken;
     }
 
-    private void refill(LedgerBlock block, SegmentRepairPlan.Patch patch, LedgerBlock whole) throws IOException {
+    /** Takes a block from the copy if the ledger's own one lacks a value that was not erased. */
+    private void refill(SegmentRepairPlan plan, LedgerPoint point, LedgerBlock own, LedgerBlock whole)
+            throws IOException {
+        canRefill = true;
+        boolean take = earlier != null && earlier.needsValuesOf(own);
+        if (take) {
+            plan.patch(whole, point);
+        }
+        confirmPatches();
+        values.block(take ? whole : own);
+    }
+
+    /** Whether a block lacks a value that cannot have been erased. Call it after the examination. */
+    private boolean needsValuesOf(LedgerBlock block) throws IOException {
         MissingValueCheck lacking = new MissingValueCheck();
         lacking.block(block);
-        refills.add(new ValuePatch(patch, lacking));
-        confirmPatches();
-        values.block(whole);
+        // A lost block may have erased the value. So a value that is completely erased stays erased.
+        boolean mayBeErased = !lost.isEmpty() && lacking.anyGone();
+        return !mayBeErased && !values.explains(lacking);
     }
 
     /** Whether the segment ends at a point, as far as is known. */

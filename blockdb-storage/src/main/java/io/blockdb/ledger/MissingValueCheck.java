@@ -5,8 +5,6 @@ import io.blockdb.io.SequenceSet;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * Checks the values of blocks against their entries when some values were erased. A salted value that is missing or
@@ -100,8 +98,8 @@ public final class MissingValueCheck {
     }
 
     /** Sequence numbers of missing values that no entry erased. */
-    public SortedSet<Long> unexplained() {
-        TreeSet<Long> unexplained = new TreeSet<>();
+    public SequenceSet unexplained() {
+        SequenceSet unexplained = new SequenceSet();
         absent.stream().filter(each -> !erased.contains(each)).forEach(unexplained::add);
         return unexplained;
     }

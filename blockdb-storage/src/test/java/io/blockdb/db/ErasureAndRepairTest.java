@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.BlockPlace;
 import io.blockdb.base.TableName;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,6 +18,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -138,6 +141,31 @@ class ErasureAndRepairTest {
     }
 
     /** The entry that erased the value may be among the lost ones. */
+    @Test
+    void aDamagedValueIsTakenFromACopyThatStillHasAnErasedOne() throws IOException {
+        eraseAndBackUp(true, false);
+        ValueLocation place;
+        try (BlockDb db = open(options.withReadOnly(true))) {
+            place = db.engine()
+                    .state()
+                    .ledger()
+                    .blockOfSequence(puts.get(COUNT - 1).sequence())
+                    .valuePlace(0);
+        }
+        files.corrupt(segment(COUNT - 1), Objects.requireNonNull(place).offset() + 100, 1);
+        RepairReport report = repaired(options);
+        assertEquals(List.of(), report.notRepaired());
+        assertEquals(
+                1,
+                report.steps().stream()
+                        .filter(step -> step.toString().contains("taken from"))
+                        .count(),
+                report::toString);
+        assertTrue(report.steps().toString().contains("(1 entry)"), report::toString);
+        assertTrue(BlockDb.verify(Workload.ROOT, options, (done, total, blocks) -> {})
+                .valid());
+    }
+
     @Test
     void missingValuesAreNotCopiedWhileBlocksAreLost() throws IOException {
         eraseAndBackUp(true, false);

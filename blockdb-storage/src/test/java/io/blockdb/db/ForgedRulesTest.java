@@ -341,6 +341,24 @@ class ForgedRulesTest {
     }
 
     @Test
+    void anErasedValueAfterDamageIsNamedWithItsBlock() throws IOException {
+        long offset;
+        try (BlockDb db = BlockDb.open(ROOT, options(disk).withReadOnly(true))) {
+            offset = db.engine().state().ledger().blockAtHeight(3).place().offset();
+        }
+        overwrite(disk, false);
+        disk.corrupt(ROOT.resolve("ledger/0000000001.seg"), offset + 20, 1);
+        VerifyReport report = verify(disk);
+        assertEquals(
+                List.of(4L),
+                report.failures().stream()
+                        .filter(failure -> failure.sequence() == salted)
+                        .map(VerifyReport.Failure::height)
+                        .toList(),
+                report::toString);
+    }
+
+    @Test
     void erasuresNameWhatCanBeErased() throws IOException {
         refused("another table or key", erasure(salted, "other"));
         refused("has no value that can be erased", erasure(salted - 1, "once"));
@@ -348,6 +366,6 @@ class ForgedRulesTest {
         refused(
                 "expected a key of 8 bytes",
                 put(SystemTables.ERASURES, "short", ErasuresTable.value(VAULT, bytes("k"), "")));
-        refused("was already erased by sequence", erasure(salted, "secret"), erasure(salted, "secret"));
+        refused("was already erased by sequence " + (salted + 1), erasure(salted, "secret"), erasure(salted, "secret"));
     }
 }

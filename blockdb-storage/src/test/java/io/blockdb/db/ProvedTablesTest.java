@@ -17,6 +17,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.rules.StateTable;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ProvedRevision;
@@ -32,6 +35,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -256,6 +260,35 @@ class ProvedTablesTest {
             assertEquals(5, count(db));
             assertEquals(
                     List.of(first),
+                    failures(db).stream().map(VerifyReport.Failure::sequence).toList());
+        }
+    }
+
+    @Test
+    void verifyComparesARootThatGoesBackInTime() throws IOException {
+        try (BlockDb db = open(files)) {
+            db.createTable(TITLES, TablePolicy.VERSIONED, false);
+            db.provedTables().set(TITLES, true, "");
+            fill(db, 0, 2);
+            count(db);
+            StateRoot early =
+                    Objects.requireNonNull(StateTable.parse(IndexValue.decode(Objects.requireNonNull(db.engine()
+                                            .state()
+                                            .index()
+                                            .get(SystemTables.STATE, StateTable.key(TITLES), Long.MAX_VALUE)))
+                                    .read(db.engine().state().ledger()))
+                            .root());
+            fill(db, 2, 3);
+            count(db);
+            db.provedTables().set(TITLES, false, "");
+            db.provedTables().set(TITLES, true, "");
+            db.shard().write("", List.of(new Operation.AddRoot(TITLES, early)), List.of(), null);
+            assertEquals(List.of(), failures(db));
+            db.provedTables().set(TITLES, false, "");
+            db.provedTables().set(TITLES, true, "");
+            long forged = addRoot(db, early.blocks(), 2, 1).sequence();
+            assertEquals(
+                    List.of(forged),
                     failures(db).stream().map(VerifyReport.Failure::sequence).toList());
         }
     }

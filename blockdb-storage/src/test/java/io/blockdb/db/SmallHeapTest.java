@@ -49,6 +49,19 @@ class SmallHeapTest {
         assertEquals(List.of("found 2000000 pending, and due [1, 3, 5]"), run(ErasureHeapTarget.class, 16));
     }
 
+    @Test
+    void verifyKeepsNoObjectForAnErasure() throws Exception {
+        VerifyHeapTarget.fill(temp.resolve("db"), 100_000);
+        assertEquals(List.of("valid true", "found 100000 erased"), run(VerifyHeapTarget.class, 32));
+    }
+
+    @Test
+    @Tag("full")
+    void aMillionErasuresAreVerified() throws Exception {
+        VerifyHeapTarget.fill(temp.resolve("db"), 1_000_000);
+        assertEquals(List.of("valid true", "found 1000000 erased"), run(VerifyHeapTarget.class, 64));
+    }
+
     /** The lines in which a program reports. */
     private List<String> run(Class<?> program, int megabytes) throws Exception {
         Process process = new ProcessBuilder(

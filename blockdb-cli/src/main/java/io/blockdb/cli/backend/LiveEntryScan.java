@@ -7,11 +7,10 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -24,13 +23,15 @@ import org.jspecify.annotations.Nullable;
 public final class LiveEntryScan {
     private static final TableName TABLES = TableName.of("_tables");
     private static final TableName ERASURES = TableName.of("_erasures");
+    private static final int PAGE = 4096;
 
     private final long timeMicros;
     private final Map<TableName, TableInfo> tables = new TreeMap<>();
     /** The sequence of the newest entry of each key, for each versioned table. */
     private final Map<TableName, Map<ByteBuffer, Long>> newest = new HashMap<>();
 
-    private final Set<Long> erased = new HashSet<>();
+    /** The erased values: a bitmap for each page of sequences that has any. */
+    private final Map<Long, BitSet> erased = new HashMap<>();
 
     private LiveEntryScan(long timeMicros) {
         this.timeMicros = timeMicros;
@@ -47,7 +48,10 @@ public final class LiveEntryScan {
             LiveEntryScan survey = new LiveEntryScan(entries.timeMicros());
             while (entries.next()) {
                 if (entries.table().equals(ERASURES)) {
-                    survey.erased.add(ByteBuffer.wrap(entries.key()).getLong());
+                    long sequence = ByteBuffer.wrap(entries.key()).getLong();
+                    survey.erased
+                            .computeIfAbsent(sequence / PAGE, page -> new BitSet())
+                            .set(Math.floorMod(sequence, PAGE));
                 } else if (entries.sequence() < count) {
                     survey.note(entries);
                 }
@@ -92,6 +96,7 @@ public final class LiveEntryScan {
 
     /** Whether an entry's value was erased. */
     public boolean isErased(LedgerEntries entry) {
-        return erased.contains(entry.sequence());
+        BitSet page = erased.get(entry.sequence() / PAGE);
+        return page != null && page.get(Math.floorMod(entry.sequence(), PAGE));
     }
 }

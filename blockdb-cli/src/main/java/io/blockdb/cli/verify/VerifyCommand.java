@@ -129,6 +129,12 @@ public final class VerifyCommand extends SentenceCommand {
             description = "With --repair: take lost blocks from this backup, or from any copy of the directory.")
     private @Nullable Path copy;
 
+    @Option(
+            names = "--temp-dir",
+            paramLabel = "DIR",
+            description = "Where to build the runs of proved tables again; default: the system's temporary directory.")
+    private @Nullable Path tempDirectory;
+
     private boolean announced;
 
     @Override
@@ -145,7 +151,7 @@ public final class VerifyCommand extends SentenceCommand {
                 out().flush();
                 printReport(report);
             }
-            VerifyScope whole = VerifyScope.ALL.withClaims(claims());
+            VerifyScope whole = withTempDirectory(VerifyScope.ALL.withClaims(claims()));
             return new RepairRun(root(), copy, format).run(report, () -> verify(whole), this::show);
         }
         if (format == OutputFormat.JSON) {
@@ -267,7 +273,19 @@ public final class VerifyCommand extends SentenceCommand {
         } else if (of != null) {
             scope = scope.withTable(name);
         }
-        return scope.withClaims(claims());
+        return withTempDirectory(scope.withClaims(claims()));
+    }
+
+    private VerifyScope withTempDirectory(VerifyScope scope) throws IOException {
+        Path directory = tempDirectory;
+        if (directory == null) {
+            return scope;
+        }
+        root().requireDirectory("--temp-dir", "leave it out, because a server uses its data directory");
+        if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
+            throw new UsageException("--temp-dir: " + directory + " is not a directory that this user may write to");
+        }
+        return scope.withTempDirectory(directory);
     }
 
     private List<RootClaim> claims() throws IOException {

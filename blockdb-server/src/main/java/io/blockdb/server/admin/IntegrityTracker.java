@@ -83,7 +83,7 @@ final class IntegrityTracker {
         Lock lock = running.computeIfAbsent(shard, unused -> new ReentrantLock());
         lock.lock();
         try {
-            VerifyReport report = db.verify(scope, (done, total, blocks) -> {});
+            VerifyReport report = db.verify(scope.withKeptFree(node.watermark()), (done, total, blocks) -> {});
             if (scope.isWhole() || !report.valid()) {
                 results.put(
                         shard,

@@ -43,6 +43,11 @@ abstract class LocalNode implements Node {
     abstract UnavailableException closed(BlockDb taken, IllegalStateException failure);
 
     @Override
+    public final long watermark() {
+        return disk.watermark();
+    }
+
+    @Override
     public final void checkRoom() throws IOException {
         disk.check();
     }

@@ -50,6 +50,9 @@ public interface Node extends Replica, AutoCloseable {
     @Override
     BlockDb database() throws UnavailableException;
 
+    /** Clients' writes are refused below this number of free bytes; 0 if they never are. */
+    long watermark();
+
     /** The time in use. In a cluster it is the one that the members agree on. */
     default InstantSource clock() {
         return Clocks.calendar();

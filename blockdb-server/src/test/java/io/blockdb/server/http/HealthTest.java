@@ -1,10 +1,15 @@
 package io.blockdb.server.http;
 
 import static io.blockdb.testing.Await.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.server.http.RunningServer.Answer;
 import io.blockdb.server.node.FaultyDisk;
 import io.blockdb.server.node.FaultyDisk.Operation;
@@ -237,6 +242,30 @@ class HealthTest {
         awaitStatus(507, "/health/ready");
         assertEquals("0", server.get("/stats").field("writable_bytes"));
         assertTrue(server.get("/metrics").body().contains("\nblockdb_disk_writable_bytes 0.0\n"), "measured");
+    }
+
+    @Test
+    void verifyLeavesTheRoomOfWritesAndDoesNotCallThatASuccess() throws IOException {
+        start();
+        BlockDb db = faulty.node.database();
+        for (int first = 0; first < 70_000; first += 10_000) {
+            WriteBatch batch = new WriteBatch();
+            for (int i = first; i < first + 10_000; i++) {
+                batch.put(TableName.DEFAULT, ("k" + i).getBytes(UTF_8), new byte[1]);
+            }
+            db.write(batch);
+        }
+        db.provedTables().set(TableName.DEFAULT, true, "");
+        db.provedTables().prove(StateQuestion.prefix(TableName.DEFAULT, new byte[0]), 1);
+        disk.setUsable(150 << 20);
+        Answer stopped = server.post("/verify", "{}");
+        assertEquals(507, stopped.status(), stopped::body);
+        assertTrue(stopped.body().contains("verify stopped"), stopped::body);
+        assertEquals(
+                201,
+                server.post("/api/v1/put", "{\"key\":\"a\",\"value\":\"1\"}").status());
+        disk.setUsable(1 << 30);
+        assertEquals("true", server.post("/verify", "{}").field("blockchain_valid"));
     }
 
     @Test

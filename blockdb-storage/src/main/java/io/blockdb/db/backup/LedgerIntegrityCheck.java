@@ -4,6 +4,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.KeysTable;
+import io.blockdb.io.SequenceSet;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -15,13 +16,12 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a whole ledger and checks it: the chain, the roots of the entries, the digests of all values, and whether an
- * entry of {@code _erasures} explains each missing value. Uses constant memory, apart from the erasures. Also finds the
+ * entry of {@code _erasures} explains each missing value. Uses constant memory, apart from a few bits for each erasure. Also finds the
  * root of the tree at one size, and the keys that the ledger names.
  *
  * <p>Threading: one thread.
@@ -69,7 +69,7 @@ public final class LedgerIntegrityCheck {
         if (damage != null) {
             throw damage;
         }
-        Set<Long> unexplained = values.unexplained();
+        SequenceSet unexplained = values.unexplained();
         if (!unexplained.isEmpty()) {
             throw new CorruptionException(
                     "ledger/",

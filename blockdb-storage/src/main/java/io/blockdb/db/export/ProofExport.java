@@ -8,6 +8,7 @@ import io.blockdb.db.IndexBehindException;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.OpenLedger;
+import io.blockdb.io.SequenceSet;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.StoredValue;
@@ -19,9 +20,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Writes the part of a ledger that a checkpoint covers to a file that can be checked offline. docs/proof-export.md
@@ -54,7 +53,7 @@ public final class ProofExport {
         line("{\"format\":\"" + ProofExportChecker.FORMAT + "\",\"version\":" + ProofExportChecker.VERSION
                 + ",\"origin\":\"" + escaped(checkpoint.origin().toString()) + "\",\"blocks\":" + end.blocks()
                 + ",\"entries\":" + end.entries() + "}");
-        Set<Long> erased = erased(end.blocks());
+        SequenceSet erased = erased(end.blocks());
         try (LedgerCursor cursor = open.blocksFrom(0)) {
             while (cursor.point().blocks() < end.blocks()) {
                 LedgerBlock block = cursor.next();
@@ -82,8 +81,8 @@ public final class ProofExport {
      * Sequences whose values are erased by an entry in the first {@code blocks} blocks, even if the values are still on
      * the disk.
      */
-    private Set<Long> erased(long blocks) throws IOException {
-        Set<Long> erased = new HashSet<>();
+    private SequenceSet erased(long blocks) throws IOException {
+        SequenceSet erased = new SequenceSet();
         if (noneErased()) {
             return erased;
         }
@@ -93,7 +92,10 @@ public final class ProofExport {
                 for (int i = 0; block != null && i < block.entryCount(); i++) {
                     EntryLeaf leaf = block.leaf(i);
                     if (leaf.table().equals(SystemTables.ERASURES) && leaf.key().length == Long.BYTES) {
-                        erased.add(ByteBuffer.wrap(leaf.key()).getLong());
+                        long sequence = ByteBuffer.wrap(leaf.key()).getLong();
+                        if (sequence >= 0) {
+                            erased.add(sequence);
+                        }
                     }
                 }
             }
@@ -110,7 +112,7 @@ public final class ProofExport {
         }
     }
 
-    private void write(LedgerBlock block, Set<Long> erased, long checkpointSize) throws IOException {
+    private void write(LedgerBlock block, SequenceSet erased, long checkpointSize) throws IOException {
         line("{\"header\":\"" + base64.encodeToString(block.headerBytes()) + "\"}");
         for (int i = 0; i < block.entryCount(); i++) {
             long sequence = block.header().firstSequence() + i;

@@ -10,6 +10,9 @@ import java.nio.file.Path;
 
 /** The directories in {@code index/} that have the runs of proved tables. */
 public final class RunDirectories {
+    /** The name of a directory begins like this if verify builds runs in it. */
+    public static final String TEMPORARY = "blockdb-verify-";
+
     private static final String PREFIX = "state-";
 
     private RunDirectories() {}
@@ -25,6 +28,16 @@ public final class RunDirectories {
     /** Whether a name in {@code index/} is that of such a directory. */
     public static boolean isName(String name) {
         return name.startsWith(PREFIX);
+    }
+
+    /** Deletes a temporary directory with the directories of its tables, if it exists. */
+    public static void deleteTemporary(FileSystem files, Path directory) throws IOException {
+        if (files.exists(directory)) {
+            for (String name : files.list(directory)) {
+                delete(files, directory.resolve(name));
+            }
+            files.delete(directory);
+        }
     }
 
     /** Deletes a directory with its files, if it exists. */

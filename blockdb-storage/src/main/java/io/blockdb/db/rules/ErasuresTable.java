@@ -84,6 +84,6 @@ public final class ErasuresTable extends SystemTable {
     @Override
     @Nullable
     public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history) {
-        return value == null ? null : history.erasures.add(leaf.key(), sequence);
+        return value == null ? null : history.erasures.add(leaf.key(), value, sequence);
     }
 }

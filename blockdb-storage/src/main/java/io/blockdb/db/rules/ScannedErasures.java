@@ -1,14 +1,13 @@
 package io.blockdb.db.rules;
 
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.io.SequenceSet;
 import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
-import java.util.HashSet;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ScannedErasures implements ErasedValues {
     private final Ledger ledger;
-    private @Nullable Set<Long> erased;
+    private @Nullable SequenceSet erased;
 
     public ScannedErasures(Ledger ledger) {
         this.ledger = ledger;
@@ -27,7 +26,7 @@ public final class ScannedErasures implements ErasedValues {
 
     @Override
     public boolean isErased(long sequence) throws IOException {
-        Set<Long> known = erased;
+        SequenceSet known = erased;
         if (known == null) {
             known = scan();
             erased = known;
@@ -35,15 +34,18 @@ public final class ScannedErasures implements ErasedValues {
         return known.contains(sequence);
     }
 
-    private Set<Long> scan() throws IOException {
-        Set<Long> found = new HashSet<>();
+    private SequenceSet scan() throws IOException {
+        SequenceSet found = new SequenceSet();
         try (LedgerCursor blocks = ledger.blocksFrom(Ledger.GENESIS)) {
             for (LedgerBlock block; (block = blocks.next()) != null; ) {
                 for (int i = 0; i < block.entryCount(); i++) {
                     EntryLeaf leaf = block.leaf(i);
                     if (leaf.isOf(SystemTables.ERASURES)) {
                         byte[] key = leaf.key();
-                        found.add(SystemTables.erasedSequence(key, 0, key.length));
+                        long sequence = SystemTables.erasedSequence(key, 0, key.length);
+                        if (sequence >= 0) {
+                            found.add(sequence);
+                        }
                     }
                 }
             }

@@ -32,7 +32,7 @@ public final class SystemTableHistory {
     public interface Erasures {
         /** Adds an entry of {@code _erasures}. Returns what is wrong with it, or null. */
         @Nullable
-        String add(byte[] key, long sequence);
+        String add(byte[] key, byte[] value, long sequence);
 
         boolean isErased(long sequence);
     }

@@ -3,6 +3,7 @@ package io.blockdb.db.stateproofs;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.WritableFile;
+import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.StateSearch.Leaf;
 import io.blockdb.proof.StateTree;
 import io.blockdb.proof.StateTree.Span;
@@ -38,6 +39,9 @@ final class RunMerger {
 
     /** About the bytes of a record besides its position. */
     private static final int RECORD_BYTES = 38;
+
+    /** A merge measures the free space again after so many bytes. */
+    private static final long ROOM_CHECK_BYTES = 1 << 20;
 
     private static final Comparator<Leaf> BY_POSITION = (a, b) -> Arrays.compareUnsigned(a.position(), b.position());
 
@@ -225,16 +229,16 @@ final class RunMerger {
     private SortedRun inFile(Span span, List<Source> sources, long bytes) throws IOException {
         FileSystem fileSystem = files.files();
         Path path = files.newFile();
-        long free = room.bytes();
-        if (free < bytes) {
-            throw new IOException(
-                    "a merge needs " + bytes + " bytes for " + path + ", and " + free + " are free: free some space");
-        }
+        requireRoom(path, bytes);
         try {
             SortedRun.Head head;
             try (WritableFile file = files.create(path)) {
                 head = write(span, sources, (offset, part, length) -> {
                     checkRunning();
+                    // Others write to the disk, too, while a large merge runs.
+                    if (offset / ROOM_CHECK_BYTES != (offset + length) / ROOM_CHECK_BYTES) {
+                        requireRoom(path, Math.max(length, bytes - offset));
+                    }
                     file.write(offset, part, 0, length);
                 });
                 file.sync();
@@ -247,6 +251,14 @@ final class RunMerger {
                 e.addSuppressed(left);
             }
             throw e;
+        }
+    }
+
+    private void requireRoom(Path path, long bytes) throws IOException {
+        long free = room.bytes();
+        if (free < bytes) {
+            throw new DiskFullException(
+                    "a merge needs " + bytes + " bytes for " + path + ", and " + free + " are free: free some space");
         }
     }
 

@@ -1,226 +1,192 @@
 package io.blockdb.db.stateproofs;
 
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Options;
 import io.blockdb.db.VerifyReport.Failure;
+import io.blockdb.db.VerifyScope;
 import io.blockdb.db.format.DataDirectory;
-import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.state.LedgerState;
-import io.blockdb.io.FileSystem;
+import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.EntryLeaf;
-import io.blockdb.proof.StateRoot;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
+import java.util.PriorityQueue;
+import java.util.Queue;
 
 /**
  * The part of verify that concerns proved tables. It builds their runs again in a temporary directory, and compares
  * every root that was ever written, and the stored runs. It names the first false root of each table.
  *
+ * <p>One pass over the ledger feeds all tables. A root is written after the blocks that it covers, so the pass must know
+ * of it earlier than it meets it. The index tells that, and must have been compared with the ledger before.
+ *
  * <p>Threading: one thread, for one run.
  */
 public final class StateAudit {
+    /** The records of all tables that wait to be sorted take about this much heap. */
+    private static final long WAITING_BYTES_MAX = 8 << 20;
+
+    /** The free space is measured again after so many bytes of the ledger. */
+    private static final long SPACE_CHECK_BYTES = 4 << 20;
+
     private final LedgerState state;
-    private final Path index;
-    private final Options options;
-    private final FileSystem files;
-    private final Path temporary;
-    private final long blocks;
-    private final Map<TableName, Table> tables = new LinkedHashMap<>();
-    private final List<Failure> failures = new ArrayList<>();
+    private final AuditDirectory temporary;
+    private final LedgerPoint end;
+    private final Map<TableName, TableAudit> tables = new LinkedHashMap<>();
     private StateTable.Place place = new StateTable.Place(0, 1);
 
-    private StateAudit(LedgerState state, DataDirectory directory, Options options) {
-        byte[] name = new byte[16];
-        options.environment().randomness().fill(name);
+    private StateAudit(LedgerState state, AuditDirectory temporary) throws IOException {
         this.state = state;
-        this.index = directory.index();
-        this.options = options;
-        this.files = options.environment().fileSystem();
-        this.temporary = Path.of(
-                System.getProperty("java.io.tmpdir"),
-                "blockdb-verify-" + HexFormat.of().formatHex(name));
-        this.blocks = state.published().blocks();
+        this.temporary = temporary;
+        this.end = state.ledger().pointAt(state.published().blocks());
     }
 
-    /** What is wrong with the proved tables of a ledger that is otherwise valid. */
-    public static List<Failure> run(LedgerState state, DataDirectory directory, Options options) throws IOException {
+    /**
+     * What is wrong with the proved tables of a ledger that is otherwise valid.
+     *
+     * @throws DiskFullException if the temporary directory has too little room
+     */
+    public static List<Failure> run(LedgerState state, DataDirectory directory, Options options, VerifyScope scope)
+            throws IOException {
         if (state.level() < StateTable.LEVEL || !state.index().hasEntries(SystemTables.STATE)) {
             return List.of();
         }
-        StateAudit audit = new StateAudit(state, directory, options);
-        try {
-            audit.read();
-            return audit.failures;
-        } finally {
-            for (Table table : audit.tables.values()) {
-                table.close();
-            }
-            RunDirectories.delete(audit.files, audit.temporary);
-        }
-    }
-
-    private void read() throws IOException {
-        try (LedgerCursor cursor = state.ledger().blocksFrom(Ledger.GENESIS)) {
-            while (cursor.point().blocks() < blocks) {
-                LedgerBlock block = Objects.requireNonNull(cursor.next());
-                for (int i = 0; i < block.entryCount(); i++) {
-                    EntryLeaf leaf = block.leaf(i);
-                    if (leaf.isOf(SystemTables.SHARDS)) {
-                        place = StateTable.Place.of(
-                                block.value(i).value(), block.header().ledgerId());
-                    } else if (leaf.isOf(SystemTables.STATE)) {
-                        add(block, i, leaf);
-                    }
-                }
-            }
-        }
-        for (Table table : tables.values()) {
-            table.checkStored(blocks);
-        }
-    }
-
-    private void add(LedgerBlock block, int number, EntryLeaf leaf) throws IOException {
-        TableName name = StateTable.table(leaf.key());
-        Table table = tables.get(name);
-        if (table == null) {
-            table = new Table(name);
-            tables.put(name, table);
-            table.loadStored();
-        }
-        StateTable.Entry entry = StateTable.parse(block.value(number).value());
-        StateRoot root = entry.root();
-        long height = block.header().height();
-        if (root != null && !table.hasFalseRoot) {
-            String problem = StateTable.problem(table.last, root, height, place);
-            problem = problem != null ? problem : table.compare(root);
-            if (problem != null) {
-                table.hasFalseRoot = true;
-                failures.add(new Failure(
-                        block.corrupt("the root of table '" + name + "' is false: " + problem),
-                        height,
-                        block.header().firstSequence() + number,
-                        SystemTables.STATE,
-                        leaf.key()));
-            }
-        }
-        table.last = entry;
-    }
-
-    /** A table that is or was proved. */
-    private final class Table {
-        private final TableName name;
-        private final RunFiles own;
-        private final TableEntryReader entries;
-        private RunSet runSet = RunSet.empty(Ledger.GENESIS);
-        private StateTable.Entry last = new StateTable.Entry(false, null);
-        private boolean hasFalseRoot;
-
-        /** The runs in the data directory, until they are compared. */
-        private @Nullable RunSet stored;
-
-        Table(TableName name) {
-            this.name = name;
-            this.own = RunFiles.temporary(files, temporary, name);
-            RunMerger merger = new RunMerger(
-                    own, () -> TableProvers.memoryBytes(options, tables.size()), () -> files.usableSpace(temporary));
-            this.entries = new TableEntryReader(state.ledger(), name, merger);
-        }
-
-        void loadStored() throws IOException {
-            RunFiles kept = new RunFiles(files, index, name);
-            for (int attempt = 1; ; attempt++) {
-                try {
-                    stored = kept.load(state.ledger(), blocks, false);
-                    return;
-                } catch (RunDamagedException e) {
-                    // A writer may have replaced a run since its list was read.
-                    if (attempt == 3) {
-                        storedDamage(String.valueOf(e.getMessage()));
-                        return;
-                    }
-                }
-            }
-        }
-
-        private void storedDamage(String reason) {
-            failures.add(new Failure(
-                    index.getFileName() + "/" + RunDirectories.nameOf(name) + "/" + RunFiles.NAME,
-                    0,
-                    -1,
-                    "the runs of proved table '" + name + "' must be built again: " + reason));
-        }
-
-        private void reach(long end) throws IOException {
-            if (!runSet.isWithin(end)) {
-                runSet.release();
-                runSet = RunSet.empty(Ledger.GENESIS);
-            }
-            while (runSet.point().blocks() < end) {
-                RunSet before = runSet;
-                runSet = entries.step(before, end, List.of());
-                before.release();
-            }
-        }
-
-        @Nullable
-        String compare(StateRoot root) throws IOException {
-            checkStored(root.blocks());
-            reach(root.blocks());
-            if (runSet.entries() != root.entries()) {
-                return "the number of entries differs: expected " + runSet.entries() + ", found " + root.entries();
-            }
-            return runSet.root().equals(root.hash())
-                    ? null
-                    : "the hash differs: expected " + runSet.root() + ", found " + root.hash();
-        }
-
-        /** Compares the stored runs if they have at most this many blocks. */
-        void checkStored(long end) throws IOException {
-            RunSet found = stored;
-            if (found == null || found.point().blocks() > end) {
-                return;
-            }
-            reach(found.point().blocks());
+        AuditDirectory temporary = new AuditDirectory(state, directory, options, scope);
+        StateAudit audit = new StateAudit(state, temporary);
+        try (temporary) {
             try {
-                if (!heads(found).equals(heads(runSet)) || found.changedAt() != runSet.changedAt()) {
-                    storedDamage("their root differs: expected " + runSet.root() + ", found " + found.root());
+                return audit.run(directory, options);
+            } finally {
+                audit.tables.values().forEach(TableAudit::close);
+            }
+        } catch (DiskFullException e) {
+            throw temporary.stopped(e);
+        }
+    }
+
+    private List<Failure> run(DataDirectory directory, Options options) throws IOException {
+        List<TableName> names = names();
+        long memoryBytes = TableProvers.memoryBytes(options, names.size());
+        for (TableName name : names) {
+            RunMerger merger = new RunMerger(temporary.filesOf(name), () -> memoryBytes, temporary::room);
+            TableAudit table = new TableAudit(state, name, merger, end);
+            tables.put(name, table);
+            table.begin(options.environment().fileSystem(), directory.index());
+        }
+        pass(unfinished(), true);
+        // After the proofs were switched off and on, a root may cover fewer blocks than the one before it.
+        for (List<TableAudit> left = unfinished(); !left.isEmpty(); left = unfinished()) {
+            left.forEach(TableAudit::rewind);
+            pass(left, false);
+        }
+        List<Failure> failures = new ArrayList<>();
+        for (TableAudit table : tables.values()) {
+            table.report(failures);
+        }
+        failures.sort(Comparator.comparingLong(failure -> failure.height() < 0 ? Long.MAX_VALUE : failure.sequence()));
+        return failures;
+    }
+
+    /** The tables that are or were proved. */
+    private List<TableName> names() throws IOException {
+        List<TableName> names = new ArrayList<>();
+        try (EntryCursor at = state.index().cursor(SystemTables.STATE)) {
+            for (boolean there = at.first(); there; ) {
+                byte[] key = Arrays.copyOfRange(at.keyArray(), at.keyOffset(), at.keyOffset() + at.keyLength());
+                names.add(StateTable.table(key));
+                // Sequence 0 belongs to another table, so this skips all revisions of the key.
+                there = at.seek(key, 0);
+            }
+        }
+        return names;
+    }
+
+    private List<TableAudit> unfinished() {
+        return tables.values().stream()
+                .filter(table -> table.due() != TableAudit.NEVER)
+                .toList();
+    }
+
+    /**
+     * Reads the ledger, and lets some tables compare what is due.
+     *
+     * @param first whether to read to the end, and to check the rules of the roots
+     */
+    private void pass(List<TableAudit> all, boolean first) throws IOException {
+        Map<TableName, TableAudit> fed = new HashMap<>();
+        Queue<TableAudit> byDue = new PriorityQueue<>(Comparator.comparingLong(TableAudit::due));
+        for (TableAudit table : all) {
+            fed.put(table.name(), table);
+            byDue.add(table);
+        }
+        long waiting = 0;
+        long unchecked = 0;
+        try (LedgerCursor cursor = state.ledger().blocksFrom(Ledger.GENESIS)) {
+            for (LedgerPoint point = cursor.point(); ; point = cursor.point()) {
+                while (!byDue.isEmpty() && byDue.element().due() <= point.blocks()) {
+                    TableAudit table = byDue.remove();
+                    waiting -= table.waitingBytes();
+                    if (table.compare(point)) {
+                        byDue.add(table);
+                    } else {
+                        fed.remove(table.name());
+                    }
+                }
+                if (point.blocks() == end.blocks() || (byDue.isEmpty() && !first)) {
                     return;
                 }
-                for (SortedRun run : found.runs()) {
-                    RunReader.check(run, () -> {});
+                if (waiting >= WAITING_BYTES_MAX) {
+                    for (TableAudit table : fed.values()) {
+                        table.sortWaiting(point);
+                    }
+                    waiting = 0;
                 }
-            } catch (RunDamagedException e) {
-                storedDamage(String.valueOf(e.getMessage()));
-            } finally {
-                stored = null;
-                found.release();
+                LedgerBlock block = Objects.requireNonNull(cursor.next());
+                waiting += add(block, fed, first);
+                unchecked += block.frameLength();
+                if (unchecked >= SPACE_CHECK_BYTES) {
+                    temporary.checkRoom();
+                    unchecked = 0;
+                }
             }
         }
+    }
 
-        private static List<SortedRun.Head> heads(RunSet of) {
-            return of.runs().stream().map(SortedRun::head).toList();
-        }
-
-        void close() throws IOException {
-            entries.merges().stop();
-            entries.merges().discardEarly();
-            runSet.release();
-            if (stored != null) {
-                stored.release();
+    /** Hands the entries of a block to their tables. Returns the heap that they take. */
+    private long add(LedgerBlock block, Map<TableName, TableAudit> fed, boolean checkRules) throws IOException {
+        long bytes = 0;
+        TableName name = TableName.DEFAULT;
+        for (int i = 0; i < block.entryCount(); i++) {
+            EntryLeaf leaf = block.leaf(i);
+            name = leaf.isOf(name) ? name : leaf.table();
+            TableAudit table = fed.get(name);
+            if (table != null) {
+                bytes += table.add(block, i, leaf);
+            } else if (checkRules && name.equals(SystemTables.SHARDS)) {
+                place = StateTable.Place.of(
+                        block.value(i).value(), block.header().ledgerId());
+            } else if (checkRules && name.equals(SystemTables.STATE)) {
+                Objects.requireNonNull(tables.get(StateTable.table(leaf.key())), "the index lacks an entry of _state")
+                        .checkRules(block, i, place);
             }
-            own.deleteAllBut(null);
         }
+        if (bytes > 0) {
+            block.checkEntriesRoot();
+        }
+        return bytes;
     }
 }

@@ -31,6 +31,18 @@ final class DamageCollector {
         add(new Failure(damage.file(), damage.offset(), height, damage.reason()));
     }
 
+    /** Counts failures for which the report has no room. */
+    void omit(long count) {
+        omitted += count;
+    }
+
+    /** Adds the findings of another collector. */
+    void addAll(DamageCollector other) {
+        other.failures.forEach(this::add);
+        other.notes.forEach(this::note);
+        omitted += other.omitted;
+    }
+
     /** Removes a failure that turned out to be wrong. */
     void withdraw(Failure failure) {
         if (!failures.remove(failure)) {

@@ -2,25 +2,30 @@ package io.blockdb.db.verify;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.base.TableName;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.RetentionHistory;
 import io.blockdb.db.rules.SystemTableHistory;
+import io.blockdb.io.SequenceSet;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.ledger.LedgerScanner;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,98 +36,143 @@ import org.jspecify.annotations.Nullable;
  * <p>An erasure is pending unless the sequence of its entry is below the one that the manifest records as carried out.
  * Only this class knows that rule.
  *
- * <p>Threading: one thread at a time. Memory: a few dozen bytes for each erasure.
+ * <p>Threading: one thread at a time. Memory: two bits for each entry near an erased value. The places of failures are
+ * looked up in the ledger again.
  */
 final class ErasureCheck implements SystemTableHistory.Erasures {
     /** No erasure may break what this has. */
     final RetentionHistory retention = new RetentionHistory();
 
     private final DamageCollector damages;
+    private final Ledger ledger;
     /** Erasures with an entry below this sequence were carried out. */
     private final long doneThrough;
 
-    /** Maps the sequence of an erased entry to the sequence of the entry that erases it. */
-    private final Map<Long, Long> entries = new HashMap<>();
-    /** Values that are marked as erased, by sequence, each with the failure to report if no entry erases it. */
-    private final Map<Long, Failure> erased = new HashMap<>();
+    /** Null if only a part of the database is verified. */
+    private final @Nullable ErasureTargetAudit targets;
+
+    /** The values that an entry erases. */
+    private final SequenceSet erased = new SequenceSet();
+
+    /** The values that are marked as erased, until the entry that erases them is read. */
+    private final SequenceSet missing = new SequenceSet();
+
+    /** The values that only entries after the verified blocks erase. */
+    private final SequenceSet erasedLater = new SequenceSet();
+
     /** Damage in the frames of values that can be erased. */
     private final List<Failure> doubtful = new ArrayList<>();
 
-    ErasureCheck(DamageCollector damages, long doneThrough) {
-        this.damages = damages;
-        this.doneThrough = doneThrough;
+    /** The sequences of these values. */
+    private final SequenceSet doubted = new SequenceSet();
+
+    /** Those of them whose erasure is pending. */
+    private final SequenceSet pending = new SequenceSet();
+
+    /** The entries that erase a value again, each with the sequence of that value. */
+    private final NavigableMap<Long, Long> repeated = new TreeMap<>();
+
+    /** The time of the block whose entries are being added. */
+    private long timestamp;
+
+    /** Reads the verified blocks from the disk once more, also those after damage. */
+    @FunctionalInterface
+    interface Rescan {
+        /** Ends when the predicate returns false. */
+        void forEach(Predicate<LedgerBlock> goOn) throws IOException;
     }
 
-    /** Adds an entry of {@code _erasures}. Returns what is wrong with it, or null. */
+    ErasureCheck(DamageCollector damages, Ledger ledger, VerifyScope scope, long doneThrough) {
+        this.damages = damages;
+        this.ledger = ledger;
+        this.doneThrough = doneThrough;
+        this.targets = scope.isWhole() ? new ErasureTargetAudit(ledger, retention) : null;
+    }
+
+    /** Takes the values of the next block that are marked as erased. Call it before the block's entries are added. */
+    void beginBlock(AuditedBlock audited, LedgerBlock block) throws IOException {
+        if (targets != null) {
+            targets.checkIfFull();
+        }
+        timestamp = block.header().timestamp();
+        for (long sequence : audited.erased) {
+            if (!erased.contains(sequence)) {
+                missing.add(sequence);
+            }
+        }
+    }
+
+    /** Adds an entry of {@code _erasures}. Returns what is wrong with its key, or null. */
     @Override
-    public @Nullable String add(byte[] key, long sequence) {
+    public @Nullable String add(byte[] key, byte[] value, long sequence) {
+        String problem = problemOfKey(key, sequence);
+        if (problem != null) {
+            return problem;
+        }
+        long target = ByteBuffer.wrap(key).getLong();
+        if (erased.add(target)) {
+            explain(target, value, sequence, missing.remove(target), true);
+        } else if (repeated.size() < DamageCollector.MAX) {
+            repeated.put(sequence, target);
+        } else {
+            damages.omit(1);
+        }
+        return null;
+    }
+
+    private static @Nullable String problemOfKey(byte[] key, long sequence) {
         if (key.length != Long.BYTES) {
             return "_erasures: expected a key of 8 bytes, found " + key.length;
         }
         long target = ByteBuffer.wrap(key).getLong();
-        if (target < 0 || target >= sequence) {
-            return "_erasures: sequence " + target + " cannot be erased by sequence " + sequence;
+        return target < 0 || target >= sequence
+                ? "_erasures: sequence " + target + " cannot be erased by sequence " + sequence
+                : null;
+    }
+
+    /** Handles the first entry that erases a value. */
+    private void explain(long target, byte[] value, long sequence, boolean marked, boolean rulesKnown) {
+        boolean done = sequence < doneThrough;
+        boolean damaged = doubted.contains(target);
+        if (damaged && !done) {
+            pending.add(target);
         }
-        Long before = entries.putIfAbsent(target, sequence);
-        return before == null ? null : "_erasures: sequence " + target + " was already erased by sequence " + before;
+        if (targets != null) {
+            targets.add(new ErasureTargetAudit.Erasure(
+                    target, sequence, timestamp, value, rulesKnown, done && !marked && !damaged));
+        }
     }
 
     /** Whether an entry added so far erases the value of a sequence. */
     @Override
     public boolean isErased(long sequence) {
-        return entries.containsKey(sequence);
-    }
-
-    /** Adds a value that is marked as erased. */
-    void addErased(AuditedBlock audited, long sequence) {
-        erased.put(
-                sequence,
-                new Failure(
-                        audited.raw.file(),
-                        audited.raw.offset(),
-                        audited.raw.height(),
-                        sequence,
-                        null,
-                        null,
-                        "an entry in _erasures",
-                        "none",
-                        "the value of sequence " + sequence
-                                + " is marked as erased, but no entry in _erasures erases it"));
+        return erased.contains(sequence);
     }
 
     /** Adds damage in the frame of a value that can be erased. */
     void addDoubtful(Failure failure) {
         if (doubtful.size() <= DamageCollector.MAX) {
             doubtful.add(failure);
+            doubted.add(failure.sequence());
         }
     }
 
-    /** Reports all failures, after everything was added. */
-    void finish(Ledger ledger, VerifyScope scope, LedgerPoint end) throws IOException {
-        if (!doubtful.isEmpty() || !entries.keySet().containsAll(erased.keySet())) {
-            addEntriesBehind(ledger, end);
+    /**
+     * Reports all failures, after everything was added.
+     *
+     * @param end where the verified blocks end
+     */
+    void finish(LedgerPoint end, Rescan rescan) throws IOException {
+        if (!doubtful.isEmpty() || !missing.isEmpty()) {
+            addEntriesBehind(end);
         }
-        for (Failure failure : doubtful) {
-            Long by = entries.get(failure.sequence());
-            if (by == null || by < doneThrough) {
-                damages.add(failure);
-            }
-        }
-        List<Long> unexplained = new ArrayList<>(erased.keySet());
-        unexplained.removeAll(entries.keySet());
-        unexplained.sort(null);
-        for (long sequence : unexplained) {
-            Failure failure = erased.get(sequence);
-            if (failure != null) {
-                damages.add(failure);
-            }
-        }
-        if (scope.isWhole()) {
-            LastBlockCache erasures = new LastBlockCache(ledger);
-            LastBlockCache targets = new LastBlockCache(ledger);
-            for (Map.Entry<Long, Long> entry : new TreeMap<>(entries).entrySet()) {
-                checkTarget(ledger.head(), erasures, targets, entry.getKey(), entry.getValue(), end);
-            }
+        reportRepeated(rescan);
+        doubtful.stream()
+                .filter(failure -> !pending.contains(failure.sequence()))
+                .forEach(damages::add);
+        reportMissing(rescan);
+        if (targets != null) {
+            damages.addAll(targets.check());
         }
     }
 
@@ -133,80 +183,122 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
     }
 
     /** While others write, a later entry than those that are verified may have erased a value. */
-    private void addEntriesBehind(Ledger ledger, LedgerPoint end) throws IOException {
+    private void addEntriesBehind(LedgerPoint end) throws IOException {
         LedgerPoint head = ledger.head();
         if (head == null || head.blocks() <= end.blocks() || ledger.damage() != null) {
             return;
         }
         try (LedgerCursor cursor = ledger.blocksFrom(end)) {
             for (LedgerBlock block; (block = cursor.next()) != null; ) {
+                timestamp = block.header().timestamp();
                 for (int i = 0; i < block.entryCount(); i++) {
-                    EntryLeaf leaf = block.leaf(i);
-                    if (leaf.isOf(SystemTables.ERASURES)) {
-                        add(leaf.key(), block.header().firstSequence() + i);
+                    long target = targetOf(block, i);
+                    if (target >= 0 && !erased.contains(target) && erasedLater.add(target)) {
+                        long sequence = block.header().firstSequence() + i;
+                        // The rules and holds after the end are not known.
+                        explain(target, block.value(i).value(), sequence, missing.contains(target), false);
                     }
+                }
+                if (targets != null) {
+                    targets.checkIfFull();
                 }
             }
         }
     }
 
-    private void checkTarget(
-            @Nullable LedgerPoint head,
-            LastBlockCache erasures,
-            LastBlockCache targets,
-            long target,
-            long by,
-            LedgerPoint end)
-            throws IOException {
-        if (head == null || by >= head.entries()) {
-            return; // After damage that was already reported.
+    /** The sequence of the value that an entry erases, or -1. */
+    private static long targetOf(LedgerBlock block, int number) throws CorruptionException {
+        EntryLeaf leaf = block.leaf(number);
+        return leaf.isOf(SystemTables.ERASURES)
+                        && problemOfKey(leaf.key(), block.header().firstSequence() + number) == null
+                ? ByteBuffer.wrap(leaf.key()).getLong()
+                : -1;
+    }
+
+    /** Names each repeated erasure together with the first one. */
+    private void reportRepeated(Rescan rescan) throws IOException {
+        if (repeated.isEmpty()) {
+            return;
         }
+        Map<Long, Long> first = new HashMap<>();
+        repeated.values().forEach(target -> first.put(target, Long.MAX_VALUE));
+        rescan.forEach(block -> {
+            for (int i = 0; i < block.entryCount(); i++) {
+                long sequence = block.header().firstSequence() + i;
+                Long target = repeated.remove(sequence);
+                if (target != null) {
+                    CorruptionException damage = block.corrupt("entry " + i + ": _erasures: sequence " + target
+                            + " was already erased by sequence " + first.get(target));
+                    damages.add(new Failure(damage, block.header().height(), sequence, null, null));
+                } else {
+                    first.computeIfPresent(readableTargetOf(block, i), (same, known) -> Math.min(known, sequence));
+                }
+            }
+            return !repeated.isEmpty();
+        });
+        repeated.forEach((sequence, target) -> damages.add(new Failure(
+                "ledger/", 0, -1, "_erasures: sequence " + sequence + " erases sequence " + target + " again")));
+    }
+
+    private static long readableTargetOf(LedgerBlock block, int number) {
         try {
-            LedgerBlock erasure = erasures.of(by);
-            int number = (int) (by - erasure.header().firstSequence());
-            LedgerBlock block = targets.of(target);
-            int targetNumber = (int) (target - block.header().firstSequence());
-            EntryLeaf leaf = block.leaf(targetNumber);
-            String problem = problem(erasures.value(erasure, number).value(), leaf, target);
-            // The rules and holds after the end are not known.
-            if (problem == null && by < end.entries()) {
-                String obstacle = retention
-                        .at(leaf.table(), by)
-                        .blockingReason(
-                                leaf.key(),
-                                block.header().timestamp(),
-                                erasure.header().timestamp());
-                problem = obstacle == null
-                        ? null
-                        : "the value of sequence " + target + " was erased although " + obstacle;
-            }
-            if (problem == null && by < doneThrough && !erased.containsKey(target) && !isDoubtful(target)) {
-                problem = "the value of sequence " + target
-                        + " still exists, although its erasure was recorded as carried out";
-            }
-            if (problem != null) {
-                CorruptionException damage = erasure.corrupt("entry " + number + ": _erasures: " + problem);
-                damages.add(new Failure(damage, erasure.header().height(), by, leaf.table(), leaf.key()));
-            }
-        } catch (CorruptionException e) {
-            // The damage of these blocks was already reported.
-            damages.note("The erasure of sequence " + target + " could not be checked: " + e.getMessage() + ".");
+            return targetOf(block, number);
+        } catch (CorruptionException reported) {
+            return -1;
         }
     }
 
-    private boolean isDoubtful(long target) {
-        return doubtful.stream().anyMatch(failure -> failure.sequence() == target);
+    private void reportMissing(Rescan rescan) throws IOException {
+        NavigableMap<Long, Failure> found = new TreeMap<>();
+        NavigableSet<Long> unplaced = new TreeSet<>();
+        LastBlockCache blocks = new LastBlockCache(ledger);
+        LedgerPoint head = ledger.head();
+        for (long sequence = missing.next(0); sequence != SequenceSet.NONE; sequence = missing.next(sequence + 1)) {
+            if (erasedLater.contains(sequence)) {
+                continue;
+            }
+            if (found.size() == DamageCollector.MAX) {
+                damages.omit(1);
+                continue;
+            }
+            LedgerBlock block = head == null || sequence >= head.entries() ? null : readable(blocks, sequence);
+            found.put(sequence, missingValue(sequence, block));
+            if (block == null) {
+                unplaced.add(sequence);
+            }
+        }
+        if (!unplaced.isEmpty()) {
+            // The open ledger cannot reach the blocks after damage.
+            rescan.forEach(block -> {
+                long first = block.header().firstSequence();
+                Set<Long> inside = unplaced.subSet(first, first + block.entryCount());
+                inside.forEach(sequence -> found.put(sequence, missingValue(sequence, block)));
+                inside.clear();
+                return !unplaced.isEmpty();
+            });
+        }
+        found.values().forEach(damages::add);
     }
 
-    private static @Nullable String problem(byte[] value, EntryLeaf leaf, long target) throws IOException {
-        if (leaf.kind() != EntryLeaf.KIND_PUT || leaf.saltLength() == 0) {
-            return "sequence " + target + " has no value that can be erased";
+    private static @Nullable LedgerBlock readable(LastBlockCache blocks, long sequence) throws IOException {
+        try {
+            return blocks.of(sequence);
+        } catch (CorruptionException reported) {
+            return null;
         }
-        Map<String, String> fields = SystemTables.parse(value);
-        TableName table = leaf.table();
-        String key = Base64.getEncoder().encodeToString(leaf.key());
-        return table.toString().equals(fields.get("table")) && key.equals(fields.get("key"))
-                ? null
-                : "the entry names another table or key than that of sequence " + target;
+    }
+
+    /** @param block the block of the value, if it is known */
+    private static Failure missingValue(long sequence, @Nullable LedgerBlock block) {
+        return new Failure(
+                block == null ? "ledger/" : LedgerScanner.fileName(block.place()),
+                block == null ? 0 : block.place().offset(),
+                block == null ? -1 : block.header().height(),
+                sequence,
+                null,
+                null,
+                "an entry in _erasures",
+                "none",
+                "the value of sequence " + sequence + " is marked as erased, but no entry in _erasures erases it");
     }
 }

@@ -23,13 +23,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the entries in which the index and the ledger differ, in the ranges that {@link EntrySums} found to differ.
- * Holds one range of the ledger in memory at a time, and reads the index again.
+ * Holds one piece of a range in memory at a time, and reads the index again for it.
  *
  * <p>Threading: one thread at a time.
  */
 final class IndexDifferences {
     /** The most ranges that are examined. A range is about a four-thousandth of the ledger. */
     private static final int STRETCHES_MAX = 8;
+
+    /** The most entries of a piece. Only the ranges of a ledger with over 268 million entries have several pieces. */
+    private static final int PIECE_ENTRIES_MAX = 65_536;
 
     private static final int VALUE_SHOWN = 32;
 
@@ -73,7 +76,9 @@ final class IndexDifferences {
         for (int stretch : stretches.subList(0, Math.min(STRETCHES_MAX, stretches.size()))) {
             long begin = Math.max(comparison.begin(), comparison.sums().begin(stretch));
             long end = Math.min(comparison.content().end(), comparison.sums().begin(stretch + 1));
-            name(begin, end);
+            for (long from = begin; from < end; from += PIECE_ENTRIES_MAX) {
+                name(from, Math.min(end, from + PIECE_ENTRIES_MAX));
+            }
         }
         if (stretches.size() > STRETCHES_MAX) {
             damages.note("The index differs from the ledger in " + (stretches.size() - STRETCHES_MAX)
@@ -104,9 +109,6 @@ final class IndexDifferences {
     }
 
     private void readLedger(long begin, long end) throws IOException {
-        if (begin >= end) {
-            return;
-        }
         long height = ledger.blockOfSequence(begin).header().height();
         try (LedgerCursor cursor = ledger.blocksFrom(ledger.pointAt(height))) {
             for (LedgerBlock block; (block = cursor.next()) != null; ) {

@@ -156,9 +156,7 @@ final class LedgerAudit implements ChainAudit.Findings {
         } else {
             soundEntries = Math.min(soundEntries, block.header().firstSequence());
         }
-        for (long sequence : audited.erased) {
-            erasures.addErased(audited, sequence);
-        }
+        erasures.beginBlock(audited, block);
         covered += audited.covered;
         rules.add(audited, block);
         checkEvidence();

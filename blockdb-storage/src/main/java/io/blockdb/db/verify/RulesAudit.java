@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not checked here: whether a write-once key has only one entry ({@link UniqueKeyAudit}), and rules that depend on the
  * newest revision of a versioned key.
  *
- * <p>Threading: one thread at a time. Memory grows with the number of tables, keys and erasures.
+ * <p>Threading: one thread at a time. Memory grows with the number of tables and keys.
  */
 final class RulesAudit {
     private final DamageCollector damages;

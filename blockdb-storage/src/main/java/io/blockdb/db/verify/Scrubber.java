@@ -9,8 +9,10 @@ import io.blockdb.db.duty.Duties;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.io.Environment;
+import io.blockdb.io.FileSystem;
 import java.io.IOException;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -62,11 +64,28 @@ public final class Scrubber {
                 .behind("bytes", () -> bytesLeft));
     }
 
-    /** Begins the first round, unless the options turn scrubbing off. */
+    /** Cleans up after a verification that a crash has ended. Begins the first round, unless scrubbing is off. */
     public void start() {
-        if (options.scrubBytesPerSecond() > 0 && !options.readOnly()) {
+        if (options.readOnly()) {
+            return;
+        }
+        deleteTemporaryFiles();
+        if (options.scrubBytesPerSecond() > 0) {
             duty.start();
             duty.wake();
+        }
+    }
+
+    private void deleteTemporaryFiles() {
+        FileSystem files = environment.fileSystem();
+        try {
+            for (String name : files.list(directory.index())) {
+                if (name.startsWith(RunDirectories.TEMPORARY)) {
+                    RunDirectories.deleteTemporary(files, directory.index().resolve(name));
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn("temporary files in {} are left for the next open to delete: {}", directory.index(), e.toString());
         }
     }
 

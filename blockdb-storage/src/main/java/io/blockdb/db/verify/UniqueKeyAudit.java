@@ -9,9 +9,9 @@ import io.blockdb.db.VerifyScope;
 import io.blockdb.db.index.LevelCursor;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.memtable.Memtable;
-import io.blockdb.sstable.SharedSstable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -46,25 +46,22 @@ final class UniqueKeyAudit {
 
     /** Checks all keys of a write-once table. */
     void check(TableName table) throws IOException {
-        List<SharedSstable> opened = new ArrayList<>();
         List<EntryCursor> cursors = new ArrayList<>();
-        try {
-            byte[] first = table.indexKey(new byte[0]);
-            for (Memtable memtable : content.memtables()) {
-                cursors.add(memtable.cursor(table));
+        for (Memtable memtable : content.memtables()) {
+            cursors.add(memtable.cursor(table));
+        }
+        byte[] first = table.indexKey(new byte[0]);
+        for (int level = 0; level < IndexVersion.LEVELS; level++) {
+            List<SstableInfo> files = content.version().overlapping(level, first, table.indexKeyBehindAll());
+            if (level == 0) {
+                // Only the files of level 0 overlap, so only they are open together.
+                files.forEach(file -> cursors.add(new LevelCursor(table, List.of(file), tables)));
+            } else if (!files.isEmpty()) {
+                cursors.add(new LevelCursor(table, files, tables));
             }
-            for (SstableInfo file : content.files()) {
-                if (file.overlaps(first, table.indexKeyBehindAll())) {
-                    SharedSstable shared = tables.open(file);
-                    opened.add(shared);
-                    cursors.add(shared.table().cursor(table));
-                }
-            }
-            try (MergingCursor cursor = new MergingCursor(cursors)) {
-                walk(table, cursor);
-            }
-        } finally {
-            opened.forEach(SharedSstable::close);
+        }
+        try (MergingCursor cursor = new MergingCursor(cursors)) {
+            walk(table, cursor);
         }
     }
 

@@ -24,7 +24,10 @@ import io.blockdb.db.signing.AnchorEvidence;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerScanStep;
 import io.blockdb.ledger.LedgerScanner;
+import io.blockdb.ledger.RawBlock;
 import io.blockdb.ledger.TreeAudit;
 import io.blockdb.manifest.IndexVersion;
 import io.blockdb.memtable.Memtable;
@@ -35,6 +38,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -197,7 +201,8 @@ public final class Verifier {
                         () -> new BlockAudit(scope, new EntrySums(entriesEnd), new EntryHash(hashKey)))) {
             follow();
             LedgerPoint end = ledger.head();
-            ErasureCheck erasures = new ErasureCheck(damages, manifest == null ? 0 : manifest.erasuresDoneThrough());
+            ErasureCheck erasures =
+                    new ErasureCheck(damages, ledger, scope, manifest == null ? 0 : manifest.erasuresDoneThrough());
             RulesAudit rules = new RulesAudit(damages, start.isGenesis() && !scope.quick(), erasures);
             RootsAudit roots = new RootsAudit(damages, claims, treeFiles, start.isGenesis());
             LedgerAudit audit = auditLedger(pool, roots, start, end, recorded, manifest, rules, erasures);
@@ -206,7 +211,7 @@ public final class Verifier {
             boolean direct = audit.isDirect();
             if (!scope.quick()) {
                 follow();
-                erasures.finish(ledger, scope, audit.end());
+                erasures.finish(audit.end(), goOn -> rescan(start, end, goOn));
             }
             CorruptionException behind = ledger.damage();
             if (behind != null && !damages.ofLedger() && !erasures.accountsFor(behind)) {
@@ -335,14 +340,13 @@ public final class Verifier {
             audit.expect(FilesAudit.MANIFEST, reached);
         }
         CorruptionException behind = ledger.damage();
-        boolean goesOn = behind != null;
         if (behind != null) {
             audit.locate(behind);
         }
-        if (end != null || goesOn) {
-            try (LedgerScanner walk =
-                    new LedgerScanner(environment.fileSystem(), directory.ledger(), start, goesOn ? null : end)) {
+        if (end != null || behind != null) {
+            try (LedgerScanner walk = scanner(start, end)) {
                 audit.run(walk, pool);
+                walk.frameIndexDamage().forEach(damage -> damages.add(damage, -1));
             }
         }
         LedgerPoint last = audit.end();
@@ -360,6 +364,34 @@ public final class Verifier {
             damages.note(unfinished);
         }
         return audit;
+    }
+
+    /** A damaged ledger may continue after the end that it knows. */
+    private LedgerScanner scanner(LedgerPoint start, @Nullable LedgerPoint end) throws IOException {
+        return new LedgerScanner(
+                environment.fileSystem(), directory.ledger(), start, ledger.damage() == null ? end : null);
+    }
+
+    /** Reads the readable blocks again, until the predicate returns false. */
+    private void rescan(LedgerPoint start, @Nullable LedgerPoint end, Predicate<LedgerBlock> goOn) throws IOException {
+        try (LedgerScanner walk = scanner(start, end)) {
+            for (LedgerScanStep step; (step = walk.next()) != null; ) {
+                RawBlock raw = step.block();
+                if (raw == null) {
+                    continue;
+                }
+                throttle.read(raw.frameLength());
+                LedgerBlock block;
+                try {
+                    block = raw.decode();
+                } catch (CorruptionException reported) {
+                    continue;
+                }
+                if (!goOn.test(block)) {
+                    return;
+                }
+            }
+        }
     }
 
     private void ledgerRead(long bytes) {

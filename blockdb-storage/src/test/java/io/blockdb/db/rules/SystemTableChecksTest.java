@@ -41,7 +41,7 @@ class SystemTableChecksTest {
     private static SystemTableHistory history(boolean whole, int level) {
         SystemTableHistory.Erasures none = new SystemTableHistory.Erasures() {
             @Override
-            public @Nullable String add(byte[] key, long sequence) {
+            public @Nullable String add(byte[] key, byte[] value, long sequence) {
                 return null;
             }
 

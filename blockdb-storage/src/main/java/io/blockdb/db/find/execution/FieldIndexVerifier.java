@@ -15,9 +15,13 @@ import io.blockdb.db.verify.Verifier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +41,9 @@ public final class FieldIndexVerifier {
     private final FieldIndexes indexes;
     private final Options options;
     private final Set<String> notes = new LinkedHashSet<>();
+
+    /** What is wrong with each index, by the sequence of its declaration. */
+    private final Map<Long, Failure> found = new TreeMap<>();
 
     public FieldIndexVerifier(DataDirectory directory, LedgerState state, FieldIndexes indexes, Options options) {
         this.directory = directory;
@@ -69,7 +76,7 @@ public final class FieldIndexVerifier {
                 DataDirectory.openBesideWriter(options.environment().fileSystem(), directory)) {
             LedgerState state = reading.open(data, options);
             try (FieldIndexes indexes = new FieldIndexes(data, options.withReadOnly(true), state)) {
-                return new FieldIndexVerifier(data, state, indexes, options).addTo(report, scope);
+                return new FieldIndexVerifier(data, state, indexes, options.withReadOnly(true)).addTo(report, scope);
             } finally {
                 state.index().close();
                 state.ledger().abandon();
@@ -85,13 +92,12 @@ public final class FieldIndexVerifier {
                 || !state.index().isReadable()) {
             return report;
         }
-        List<Failure> failures = new ArrayList<>(StateAudit.run(state, directory, options));
-        for (long sequence : indexes.current().keySet()) {
-            Failure failure = check(sequence);
-            if (failure != null) {
-                failures.add(failure);
-            }
+        List<Failure> failures = new ArrayList<>(StateAudit.run(state, directory, options, scope));
+        Set<Long> left = new TreeSet<>(indexes.current().keySet());
+        for (int attempt = 1; !left.isEmpty(); attempt++) {
+            left = check(left, attempt == ATTEMPTS);
         }
+        failures.addAll(found.values());
         return new VerifyReport(
                 report.blocks(),
                 report.entries(),
@@ -103,28 +109,77 @@ public final class FieldIndexVerifier {
                 Stream.concat(report.notes().stream(), notes.stream()).toList());
     }
 
-    private @Nullable Failure check(long sequence) throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            long entries = state.published().entries();
-            long erasure = state.index().erasures().newest();
-            DeclaredIndex index = indexes.current().get(sequence);
-            if (index == null) {
-                return null;
-            }
-            try {
-                Failure failure = check(index, entries);
-                if (failure == null || (erasure == state.index().erasures().newest() && !wasReplaced(index))) {
-                    return failure;
+    /** A step of a check. It returns what is wrong, or null. */
+    @FunctionalInterface
+    private interface Step {
+        @Nullable
+        Failure run() throws IOException;
+    }
+
+    /**
+     * Compares some indexes with the ledger, which is read once for all of them.
+     *
+     * @param sequences of their declarations
+     * @return those that have changed meanwhile, and must be compared again
+     */
+    private Set<Long> check(Set<Long> sequences, boolean lastAttempt) throws IOException {
+        long entries = state.published().entries();
+        long erasure = state.index().erasures().newest();
+        Map<Long, DeclaredIndex> declared = new TreeMap<>(indexes.current());
+        declared.keySet().retainAll(sequences);
+        Map<Long, FieldIndexAudit> audits = new HashMap<>();
+        Set<Long> changed = new TreeSet<>();
+        for (Map.Entry<Long, DeclaredIndex> each : declared.entrySet()) {
+            Step readIndex = () -> {
+                FieldIndexAudit audit = begin(each.getValue(), entries);
+                Failure failure = audit.readIndex(state.erasedValues());
+                if (failure == null) {
+                    audits.put(each.getKey(), audit);
                 }
-            } catch (IOException | IllegalStateException e) {
-                if (!wasReplaced(index)) {
-                    throw e;
-                }
+                return failure;
+            };
+            if (!run(readIndex, each.getKey(), each.getValue(), erasure)) {
+                changed.add(each.getKey());
             }
-            if (attempt == ATTEMPTS) {
-                notes.add("Index " + named(index) + " was not checked, because it kept changing; verify again.");
-                return null;
+        }
+        FieldIndexAudit.readLedger(audits.values(), state.ledger(), state.erasedValues());
+        for (Map.Entry<Long, DeclaredIndex> each : declared.entrySet()) {
+            FieldIndexAudit audit = audits.get(each.getKey());
+            if (audit != null && !run(() -> finish(each.getValue(), audit), each.getKey(), each.getValue(), erasure)) {
+                changed.add(each.getKey());
             }
+        }
+        if (!lastAttempt) {
+            return changed;
+        }
+        declared.keySet().retainAll(changed);
+        declared.values()
+                .forEach(index -> notes.add(
+                        "Index " + named(index) + " was not checked, because it kept changing; verify again."));
+        return Set.of();
+    }
+
+    /**
+     * Runs a step, and records its failure. Returns false if the failure may come from a change of the index.
+     *
+     * @param erasure the newest erasure when the comparison began
+     */
+    private boolean run(Step step, long sequence, DeclaredIndex index, long erasure) throws IOException {
+        try {
+            Failure failure = step.run();
+            if (failure == null) {
+                return true;
+            }
+            if (erasure != state.index().erasures().newest() || wasReplaced(index)) {
+                return false;
+            }
+            found.put(sequence, failure);
+            return true;
+        } catch (IOException | IllegalStateException e) {
+            if (!wasReplaced(index)) {
+                throw e;
+            }
+            return false;
         }
     }
 
@@ -136,7 +191,7 @@ public final class FieldIndexVerifier {
         return index.isClosed();
     }
 
-    private @Nullable Failure check(DeclaredIndex index, long entries) throws IOException {
+    private FieldIndexAudit begin(DeclaredIndex index, long entries) throws IOException {
         if (index.isUnique() && !indexes.addAll(index, entries, FieldIndexes.PATIENT)) {
             notes.add("Unique index " + named(index)
                     + " is too far behind the ledger, so not all values were checked; verify again when it is built.");
@@ -144,12 +199,15 @@ public final class FieldIndexVerifier {
         long end = Math.min(entries, index.index().reached().entries());
         byte[] hashKey = new byte[16];
         options.environment().randomness().fill(hashKey);
-        Failure failure = new FieldIndexAudit(index.index(), named(index), hashKey)
-                .run(index.table(), index.keys(), state.ledger(), state.erasedValues(), end);
+        return new FieldIndexAudit(index.index(), named(index), index.table(), index.keys(), end, hashKey);
+    }
+
+    private @Nullable Failure finish(DeclaredIndex index, FieldIndexAudit audit) throws IOException {
+        Failure failure = audit.difference();
         return failure != null || !index.isUnique()
                 ? failure
                 : new UniqueIndexAudit(state.index(), state.ledger(), state.erasedValues(), index.table())
-                        .check(index.index(), index.name(), end);
+                        .check(index.index(), index.name(), audit.end());
     }
 
     private static String named(DeclaredIndex index) {

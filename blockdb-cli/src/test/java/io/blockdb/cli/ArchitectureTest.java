@@ -31,7 +31,7 @@ class ArchitectureTest {
             List.of(".backend"),
             List.of(".backend.remote"),
             List.of(".options"),
-            List.of(".check", ".follow"),
+            List.of(".check", ".follow", ".definitions"),
             List.of(".prove", ".audit", ".verify"),
             List.of(".trust"),
             List.of(

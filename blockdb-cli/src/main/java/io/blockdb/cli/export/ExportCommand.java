@@ -3,6 +3,9 @@ package io.blockdb.cli.export;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.definitions.Definitions;
+import io.blockdb.cli.definitions.DefinitionsReader;
+import io.blockdb.cli.definitions.Rights;
 import io.blockdb.cli.options.AtOption;
 import io.blockdb.cli.options.AttachedValueCheck;
 import io.blockdb.cli.options.BaseCommand;
@@ -42,6 +45,10 @@ import picocli.CommandLine.Option;
             "created, and each key with its newest value. Deleted and expired keys are left out. So are keys",
             "whose value was erased, and standard error says how many. The history stays in the ledger.",
             "",
+            "Holds, rules, retention, indexes and grants stay behind, and standard error names them. An admin",
+            "adds --definitions to carry them to a new database, with the last checkpoint of this one. Only",
+            "'import --definitions' reads that file (docs/new-database.md).",
+            "",
             "The format is jsonl, csv (type,table,key,value,encoding,expires_at) or tsv. Without --format, the",
             "ending of the file sets it: .csv or .tsv, also before .gz. Anything else is jsonl. Keys and values",
             "that are not UTF-8 are written as base64, and the field encoding says so. The file gets its name",
@@ -63,6 +70,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli export --at 1200 --output as-it-was.csv",
             "  blockdb-cli export --table customers --for-spreadsheet --output customers.csv",
             "  blockdb-cli export | blockdb-cli -d copy import -",
+            "  blockdb-cli export --definitions --output move.jsonl.gz",
             "  blockdb-cli export --proofs ledger.proofs.gz"
         })
 public final class ExportCommand extends BaseCommand {
@@ -119,6 +127,21 @@ public final class ExportCommand extends BaseCommand {
             description = "Write the ledger with all its proofs to this file; - and .gz work as for --output.")
     private @Nullable String proofs;
 
+    @Option(
+            names = "--definitions",
+            description = "Also write holds, rules, retention, indexes, grants and the last checkpoint.")
+    private boolean definitions;
+
+    @Option(names = "--no-records", description = "With --definitions: leave the records out, as for a new year.")
+    private boolean noRecords;
+
+    @Option(
+            names = "--writers-at",
+            paramLabel = "TIME",
+            converter = AtOption.Converter.class,
+            description = "With --definitions: also write the grants that writers had at this time or height.")
+    private @Nullable AtOption writersAt;
+
     @Override
     public Integer call() throws IOException {
         if (proofs != null) {
@@ -141,6 +164,12 @@ public final class ExportCommand extends BaseCommand {
         }
         KeyRange range = keys.range();
         ExportTarget.check("--output", file, force);
+        if (definitions) {
+            return exportDefinitions(format, only, range);
+        }
+        if (noRecords || writersAt != null) {
+            throw new UsageException((noRecords ? "--no-records" : "--writers-at") + " needs --definitions");
+        }
         return database().reading(db -> {
             try (ExportTarget target = ExportTarget.open("--output", file, force, out())) {
                 ExportRowWriter rows = forSpreadsheet
@@ -149,6 +178,47 @@ public final class ExportCommand extends BaseCommand {
                 return export(db, only, range, target, rows);
             }
         });
+    }
+
+    private int exportDefinitions(DataFormat format, @Nullable TableName only, KeyRange range) throws IOException {
+        if (format != DataFormat.JSONL || forSpreadsheet) {
+            throw new UsageException("--definitions writes jsonl, not " + (forSpreadsheet ? DataFormat.CSV : format));
+        }
+        if (at != null) {
+            throw new UsageException("--definitions cannot be used with --at: the file would lack later holds and"
+                    + " rules, and have records that were deleted since");
+        }
+        if (noRecords && keys.given()) {
+            throw new UsageException("--no-records cannot be used with --prefix, --from or --to");
+        }
+        DefinitionsExport export = new DefinitionsExport(database(), messages(), writersAt, !noRecords);
+        return database().reading(db -> {
+            Moment snapshot = db.now();
+            Exporter exporter;
+            Definitions written;
+            try (ExportTarget target = ExportTarget.open("--output", file, force, out());
+                    ProgressBar bar = new ProgressBar(session(), "Exporting", showsProgress())) {
+                ExportRowWriter rows = ExportRowWriter.forDefinitions(target.out());
+                exporter = new Exporter(snapshot, only, range, rows, showsProgress() ? bar : null);
+                written = export.write(db, snapshot, only, exporter, target.out());
+                if (only != null && written.tables().isEmpty()) {
+                    return noSuchTable(only);
+                }
+                target.complete();
+            }
+            export.warnOfWriters(new DefinitionsReader(db, snapshot, only));
+            report(snapshot, exporter, written.tables().size(), written.summary());
+            return ExitCode.DONE;
+        });
+    }
+
+    private boolean showsProgress() {
+        return !file.equals("-") || !session().streams().outIsTerminal();
+    }
+
+    private int noSuchTable(TableName name) {
+        messages().error("there is no table '" + name + "'");
+        return ExitCode.NO;
     }
 
     private int exportProofs(String to) throws IOException {
@@ -198,7 +268,7 @@ public final class ExportCommand extends BaseCommand {
     private int export(Database db, @Nullable TableName only, KeyRange range, ExportTarget target, ExportRowWriter rows)
             throws IOException {
         Moment snapshot = AtOption.of(db, at);
-        boolean shown = !file.equals("-") || !session().streams().outIsTerminal();
+        boolean shown = showsProgress();
         Exporter exporter;
         try (ProgressBar bar = new ProgressBar(session(), "Exporting", shown)) {
             exporter = new Exporter(snapshot, only, range, rows, shown ? bar : null);
@@ -209,10 +279,37 @@ public final class ExportCommand extends BaseCommand {
             }
         }
         if (only != null && exporter.tables() == 0) {
-            messages().error("there is no table '" + only + "'");
-            return ExitCode.NO;
+            return noSuchTable(only);
         }
         target.complete();
+        if (!forSpreadsheet) {
+            noteLeftBehind(db, snapshot, only);
+        }
+        report(snapshot, exporter, exporter.tables(), "");
+        return ExitCode.DONE;
+    }
+
+    /** Names the definitions that the file lacks. It says the same whether or not there are some that the user may not see. */
+    private void noteLeftBehind(Database db, Moment snapshot, @Nullable TableName only) {
+        String lacking;
+        try {
+            Rights rights = Rights.of(db);
+            lacking =
+                    new DefinitionsReader(db, snapshot, only).read(rights, null).summary();
+            if (!rights.audits()) {
+                lacking += (lacking.isEmpty() ? "" : ", and ") + "any holds and grants";
+            }
+        } catch (IOException | IllegalArgumentException e) {
+            // The export is complete, and must also work without an index, and with an older server.
+            lacking = "any holds, rules, retention, indexes and grants";
+        }
+        if (!lacking.isEmpty()) {
+            messages().note("the file leaves behind " + lacking + "; an admin carries these with --definitions");
+        }
+    }
+
+    /** @param carried the definitions in the file; empty if there are none */
+    private void report(Moment snapshot, Exporter exporter, long tables, String carried) throws IOException {
         if (exporter.erased() > 0) {
             messages()
                     .note("%s left out: the %s erased"
@@ -222,16 +319,16 @@ public final class ExportCommand extends BaseCommand {
         }
         Cut cut = snapshot.cut();
         if (!file.equals("-")) {
-            out().line("Exported %s of %s as of %s to %s"
+            out().line("Exported %s of %s as of %s to %s%s"
                     .formatted(
                             CountFormat.format(exporter.rows(), "key"),
-                            CountFormat.format(exporter.tables(), "table"),
+                            CountFormat.format(tables, "table"),
                             cut.hasShards() ? "cut " + cut : "block " + CountFormat.format(cut.height(0)),
-                            Text.printable(file)));
+                            Text.printable(file),
+                            carried.isEmpty() ? "" : ", with " + carried));
         } else if (cut.hasShards()) {
             messages().note("exported all shards as of cut " + cut);
         }
-        return ExitCode.DONE;
     }
 
     private boolean indexed(Moment snapshot) throws IOException {

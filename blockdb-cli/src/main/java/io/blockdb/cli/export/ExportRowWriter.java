@@ -6,6 +6,7 @@ import io.blockdb.cli.output.CsvWriter;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.TableInfo;
 import io.blockdb.imports.rows.DataFormat;
+import io.blockdb.imports.rows.DefinitionsInput;
 import io.blockdb.imports.rows.TableLine;
 import io.blockdb.text.OutputLineBuffer;
 import java.io.IOException;
@@ -37,11 +38,16 @@ public abstract sealed class ExportRowWriter
     /** Rows of a format. The caller closes the output. */
     public static ExportRowWriter of(DataFormat format, OutputStream out) {
         return switch (format) {
-            case JSONL -> new Lines(out);
+            case JSONL -> new Lines(out, "");
             case CSV -> new Delimited(out, ',');
             case TSV -> new Delimited(out, '\t');
             case XLSX -> throw new IllegalArgumentException("an export cannot be a workbook");
         };
+    }
+
+    /** The records of an export with definitions. Only {@code import --definitions} reads them. */
+    static ExportRowWriter forDefinitions(OutputStream out) {
+        return new Lines(out, "\"type\":\"" + DefinitionsInput.RECORD + "\",");
     }
 
     /** Rows for spreadsheets. {@code import} does not recognize them as an export. */
@@ -106,8 +112,13 @@ public abstract sealed class ExportRowWriter
 
     /** One JSON object per line. */
     static final class Lines extends ExportRowWriter {
-        private Lines(OutputStream out) {
+        /** The line of an entry up to the name of its table. */
+        private final String beginning;
+
+        /** @param type the first field of each entry with its comma; empty for none */
+        private Lines(OutputStream out, String type) {
             super(out);
+            this.beginning = "{" + type + "\"table\":\"";
         }
 
         @Override
@@ -125,7 +136,7 @@ public abstract sealed class ExportRowWriter
 
         @Override
         void entry(byte[] table, byte[] key, byte[] value, byte[] encoding, long expiresAt) throws IOException {
-            string("{\"table\":\"", table);
+            string(beginning, table);
             string(",\"key\":\"", key);
             string(",\"value\":\"", value);
             string(",\"encoding\":\"", encoding);

@@ -8,6 +8,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.LedgerEntries;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
+import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ScanCursor;
@@ -15,6 +16,7 @@ import io.blockdb.service.StoreScan;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,10 +76,18 @@ public final class Exporter {
                 .toList();
         begin(infos);
         for (TableInfo info : infos) {
-            byte[] name = ExportRowWriter.utf8(info.name());
-            try (ScanCursor entries = snapshot.scan(StoreScan.of(info.name(), range, EntryDetail.VALUE))) {
-                while (entries.next()) {
-                    Revision revision = entries.entry().revision();
+            records(info.name(), entry -> true);
+        }
+    }
+
+    /** Writes some entries of a table from the index, in the order of their keys. */
+    void records(TableName table, Predicate<Entry> wanted) throws IOException {
+        byte[] name = ExportRowWriter.utf8(table);
+        try (ScanCursor entries = snapshot.scan(StoreScan.of(table, range, EntryDetail.VALUE))) {
+            while (entries.next()) {
+                Entry entry = entries.entry();
+                if (wanted.test(entry)) {
+                    Revision revision = entry.revision();
                     write(name, revision.key(), revision.value(), revision.expiresAt());
                 }
             }

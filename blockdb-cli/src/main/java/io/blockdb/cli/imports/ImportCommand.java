@@ -5,6 +5,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.NotAllowedException;
 import io.blockdb.cli.backend.TransactionDatabase;
+import io.blockdb.cli.definitions.DefinitionsFile;
 import io.blockdb.cli.imports.ImportJournal.ResumePoint;
 import io.blockdb.cli.options.EndUserOption;
 import io.blockdb.cli.options.SentenceCommand;
@@ -41,9 +42,11 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -88,6 +91,10 @@ import picocli.CommandLine.Parameters;
             "When the command ends, everything is on disk. A power failure during the import can lose its last",
             "second.",
             "",
+            "--definitions imports a file of 'export --definitions': holds, rules, retention, indexes and grants",
+            "with the records. It needs an admin and new tables, checks everything first, and stops at a record",
+            "that cannot be written. Run it again to continue (docs/new-database.md).",
+            "",
             "Exit code 1: some lines of the file were not written, by this run or by the one that it continues.",
             "",
             "Examples:",
@@ -112,6 +119,14 @@ public final class ImportCommand extends SentenceCommand {
             Column.number("duration_ms", ""),
             Column.number("expired", ""),
             Column.number("resumed_behind_line", ""));
+
+    /** What a dry run with definitions prints as JSON. */
+    private static final List<Column> DRY_RUN_COLUMNS =
+            List.of(Column.flag("dry_run", ""), Column.number("tables", ""), Column.number("records", ""));
+
+    /** The other options would change the records, or write them twice. */
+    private static final Set<String> WITH_DEFINITIONS =
+            Set.of("--definitions", "--dry-run", "--strict", "--batch-size", "--output");
 
     /** A dry run may use this part of the heap to remember keys. */
     private static final int HEAP_PARTS = 4;
@@ -142,6 +157,9 @@ public final class ImportCommand extends SentenceCommand {
 
     @Option(names = "--dry-run", description = "Show what the import would do, and write nothing.")
     private boolean dryRun;
+
+    @Option(names = "--definitions", description = "Import a file of 'export --definitions' into new tables.")
+    private boolean definitions;
 
     @Option(
             names = "--strict",
@@ -187,6 +205,9 @@ public final class ImportCommand extends SentenceCommand {
         if (batchSize < 1 || batchSize > WriteLimits.BATCH_OPERATIONS) {
             throw new UsageException("--batch-size must be 1 to " + CountFormat.format(WriteLimits.BATCH_OPERATIONS));
         }
+        if (definitions) {
+            return importDefinitions(format);
+        }
         TableName name = table.toWrite();
         Author onBehalfOf = endUser.author();
         input = new ImportedFile(options.given(), ImportedFile.Limits.OF_COMMAND_LINE);
@@ -199,12 +220,55 @@ public final class ImportCommand extends SentenceCommand {
             }
             Importer importer = database().loading(db -> load(db, source, operations, journal));
             out().flush();
-            print(importer, format, (System.nanoTime() - begun) / 1000);
+            print(importer, format, (System.nanoTime() - begun) / 1000, resumedAt == null ? 0 : resumedAt.lines());
             return importer.failed() == 0 ? ExitCode.DONE : ExitCode.NO;
         } catch (Importer.StoppedException e) {
             messages().error(String.valueOf(e.getMessage()));
             return ExitCode.NO;
         }
+    }
+
+    private int importDefinitions(OutputFormat format) throws IOException {
+        for (OptionSpec given : spec().commandLine().getParseResult().matchedOptions()) {
+            if (!given.inherited() && !WITH_DEFINITIONS.contains(given.longestName())) {
+                throw new UsageException(
+                        "--definitions imports the file as it is, so it cannot be used with " + given.longestName());
+            }
+        }
+        long begun = System.nanoTime();
+        DefinitionsImport work = new DefinitionsImport(session(), file, batchSize);
+        DefinitionsImport.Result result;
+        try {
+            result = work.run(database(), dryRun);
+        } catch (Importer.StoppedException e) {
+            messages().error(String.valueOf(e.getMessage()));
+            return ExitCode.NO;
+        }
+        if (result.refused()) {
+            return ExitCode.NO;
+        }
+        DefinitionsFile read = work.file();
+        long tables = read.definitions().tables().size();
+        long records = read.earlier().records() + read.later().records();
+        Importer importer = result.records();
+        if (format != OutputFormat.JSON) {
+            String summary = read.definitions().summary();
+            out().line("The file has %s and %s%s"
+                    .formatted(
+                            CountFormat.format(tables, "table"),
+                            CountFormat.format(records, "record"),
+                            summary.isEmpty() ? "" : ", with " + summary));
+        }
+        if (importer != null) {
+            print(importer, format, (System.nanoTime() - begun) / 1000, result.resumedBehindLine());
+        } else if (format == OutputFormat.JSON) {
+            try (Rows rows = Rows.object(out(), DRY_RUN_COLUMNS, false)) {
+                rows.add(true, tables, records);
+            }
+        } else {
+            out().line("Dry run, nothing was written. The import has no conflict with this database");
+        }
+        return ExitCode.DONE;
     }
 
     /** The journal of this import; null if the input cannot be read twice. */
@@ -408,8 +472,7 @@ public final class ImportCommand extends SentenceCommand {
         }
     }
 
-    private void print(Importer importer, OutputFormat format, long micros) throws IOException {
-        ResumePoint resumed = resumedAt;
+    private void print(Importer importer, OutputFormat format, long micros, long resumedBehindLine) throws IOException {
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
                 rows.add(
@@ -419,7 +482,7 @@ public final class ImportCommand extends SentenceCommand {
                         importer.failed(),
                         micros / 1000,
                         importer.expired(),
-                        resumed == null ? 0L : resumed.lines());
+                        resumedBehindLine);
             }
         } else {
             out().line("Read %s in %s: %s"

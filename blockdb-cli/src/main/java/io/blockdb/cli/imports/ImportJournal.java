@@ -139,6 +139,11 @@ public final class ImportJournal {
         return new ImportJournal(digest.digest(), onBehalfOf);
     }
 
+    /** A text that only imports of the same file with the same meaning have. */
+    String name() {
+        return prefix;
+    }
+
     /** The hash of the options that convert cells; empty if there are none. */
     static String hashOfTypes(String meaning) {
         byte[] hash = Sha256.create().digest(meaning.getBytes(StandardCharsets.UTF_8));

@@ -51,6 +51,19 @@ public final class LedgerOption {
         return named(source);
     }
 
+    /** Whether this ledger is the named one, or none is named. */
+    boolean allows(LedgerId ledger) {
+        return written == null || parse(written).equals(ledger);
+    }
+
+    private static LedgerId parse(String id) {
+        try {
+            return LedgerId.parse(id);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException("--ledger: " + e.getMessage());
+        }
+    }
+
     private @Nullable RemoteShards toChooseFrom(DatabaseProvider source) throws IOException {
         return written == null ? RemoteShards.of(source) : null;
     }
@@ -60,12 +73,7 @@ public final class LedgerOption {
         if (written == null) {
             return source;
         }
-        LedgerId wanted;
-        try {
-            wanted = LedgerId.parse(written);
-        } catch (IllegalArgumentException e) {
-            throw new UsageException("--ledger: " + e.getMessage());
-        }
+        LedgerId wanted = parse(written);
         RemoteDatabase server = RemoteShards.serverOf(source);
         DatabaseProvider ledger = server == null ? source : new RemoteDatabaseProvider(server.ledger(wanted, false));
         if (ledger.reading(db -> db.proofs().keys()).stream()

@@ -1,5 +1,6 @@
 package io.blockdb.cli.tables;
 
+import io.blockdb.cli.definitions.PreviousLedgers;
 import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
@@ -55,7 +56,11 @@ final class HoldPlaceCommand extends SentenceCommand {
         byte[] keys =
                 prefix == null ? new byte[0] : (encoding == null ? Encoding.TEXT : encoding).decode("--prefix", prefix);
         Operation hold = new Operation.PlaceHold(name, TableNames.parseWritable(table), keys, reason);
-        Commit commit = database().signing(db -> db.define(hold));
+        Commit commit = database().signing(db -> {
+            Commit placed = db.define(hold);
+            PreviousLedgers.remind(db, messages(), "hold");
+            return placed;
+        });
         String sentence = commit.existing() ? "Hold %s already stands" : "Successfully placed hold %s";
         TableChangePrinter.print(out(), format, sentence.formatted(name), "hold", name, commit);
         return ExitCode.DONE;

@@ -1,5 +1,6 @@
 package io.blockdb.cli.tables;
 
+import io.blockdb.cli.definitions.PreviousLedgers;
 import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -32,7 +33,11 @@ final class HoldReleaseCommand extends SentenceCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         Operation release = new Operation.ReleaseHold(name, reason);
-        Commit commit = database().signing(db -> db.define(release));
+        Commit commit = database().signing(db -> {
+            Commit released = db.define(release);
+            PreviousLedgers.remind(db, messages(), "release");
+            return released;
+        });
         TableChangePrinter.print(out(), format, "Successfully released hold " + name, "hold", name, commit);
         return ExitCode.DONE;
     }

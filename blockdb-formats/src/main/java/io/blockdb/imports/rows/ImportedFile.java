@@ -94,6 +94,10 @@ public final class ImportedFile {
             if (!workbook && (format == DataFormat.XLSX || options.sheet() != null)) {
                 throw new UsageException("this is text, not a workbook: leave out --sheet and --format xlsx");
             }
+            if (DefinitionsInput.isFirstLine(opened.firstLine())) {
+                throw new UsageException("this export has definitions, such as holds and retention rules, which its"
+                        + " records must not lose: an admin imports it with 'blockdb-cli import --definitions'");
+            }
             text = opened;
             if (!opened.charset().equals(StandardCharsets.UTF_8)) {
                 found.add("encoding " + opened.charset());

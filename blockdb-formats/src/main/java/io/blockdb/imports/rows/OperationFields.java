@@ -198,6 +198,15 @@ final class OperationFields {
                 ttlSeconds == 0 ? expiresAt : TimeToLive.expiry(clock, ttlSeconds));
     }
 
+    /** As {@link #line}, for a put that has the type {@link DefinitionsInput#RECORD}. */
+    OperationLine exportedRecord(long number) {
+        if (!type.equals(DefinitionsInput.RECORD)) {
+            throw new UsageException("type must be " + DefinitionsInput.RECORD + ", is '" + type + "'");
+        }
+        type = "put";
+        return (OperationLine) line(number);
+    }
+
     private byte[] decode(String what, byte[] written) {
         return encoding == Encoding.TEXT ? written : encoding.decode(what, new String(written, StandardCharsets.UTF_8));
     }

@@ -49,6 +49,21 @@ public final class OperationParser {
      * @throws UsageException if the line is neither, or exceeds a limit
      */
     InputLine parseAny(long number, String line) throws IOException {
+        readFields(line);
+        return fields.line(number);
+    }
+
+    /**
+     * Parses a record of an export with definitions.
+     *
+     * @throws UsageException if the line is none, or exceeds a limit
+     */
+    OperationLine parseRecord(long number, String line) throws IOException {
+        readFields(line);
+        return fields.exportedRecord(number);
+    }
+
+    private void readFields(String line) throws IOException {
         fields.begin();
         try {
             objects.parse(line, parser -> {
@@ -59,7 +74,6 @@ public final class OperationParser {
         } catch (InputException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }
-        return fields.line(number);
     }
 
     private void field(String name, JsonParser parser) throws IOException {

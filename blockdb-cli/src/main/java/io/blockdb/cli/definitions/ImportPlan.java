@@ -1,0 +1,416 @@
+package io.blockdb.cli.definitions;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.access.Account;
+import io.blockdb.access.Grant;
+import io.blockdb.access.Principal;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
+import io.blockdb.db.TableInfo;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.service.Moment;
+import io.blockdb.service.TableDefinitions;
+import io.blockdb.text.CountFormat;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the definitions of a file with a database. The result is the writes that are missing, and the conflicts that
+ * keep the import from making them. Planning writes nothing.
+ *
+ * <p>The import first writes a marker, which names the file and the admin. Without the marker, all tables must be new. With
+ * it, the import continues: it writes only what the ledger has never had, so it undoes no change that an admin has made since.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class ImportPlan {
+    /** The limit of the ledger's rules for holds that stand. */
+    private static final int HOLDS_MAX = 1000;
+
+    /** The key in {@code _rules} that says whether tables must be created. */
+    private static final String IMPLICIT = "_implicit";
+
+    /** When a step is taken. The phases are in their order. */
+    public enum Phase {
+        /** The marker, the checkpoints, and the empty tables. */
+        TABLES,
+        HOLDS,
+        /** Rules for values, retention and proofs. */
+        PROPERTIES,
+        /** The last phase before the earlier records. A unique index needs an empty table. */
+        INDEXES,
+        /** Between the earlier and the later records: their tables become as erasable as they are in the file. */
+        ALTERS,
+        /** After all records: what would have refused some of them, and then the grants. */
+        END
+    }
+
+    /** One write, or a few that belong together. */
+    public interface Step {
+        void take(Database db) throws IOException;
+    }
+
+    private final DefinitionsFile file;
+    private final Definitions definitions;
+    private final TargetState target;
+    private final long done;
+
+    /** The sequence of the marker's newest entry; -1 if the import has not begun. */
+    private final long begun;
+
+    private final Map<Phase, List<Step>> steps = new EnumMap<>(Phase.class);
+    private final Set<String> conflicts = new LinkedHashSet<>();
+
+    /** The tables of the database that the file does not define. */
+    private final Set<TableName> others;
+
+    /**
+     * Plans an import.
+     *
+     * @param id 32 hex digits that name the file and the admin
+     * @param done the offset in the file up to which the records are written
+     */
+    public ImportPlan(DefinitionsFile file, TargetState target, String id, long done) throws IOException {
+        this.file = file;
+        this.definitions = file.definitions();
+        this.target = target;
+        this.done = done;
+        this.others = new TreeSet<>(target.tables().keySet());
+        definitions.tables().forEach(table -> others.remove(table.name()));
+        String marker = "import-" + id;
+        SystemEntry found = target.entries(SystemEntry.HOLDS).get(marker);
+        this.begun = found == null ? -1 : found.sequence();
+
+        checkClock();
+        planLevel();
+        if (found == null || found.isActive()) {
+            planRecord(marker, "An import with definitions has begun");
+        }
+        for (Checkpoint checkpoint : file.source().checkpoints()) {
+            SystemEntry recorded = target.entries(SystemEntry.HOLDS).get(PreviousLedgers.key(checkpoint));
+            if (recorded == null || recorded.isActive() || !isSinceBegin(recorded)) {
+                planRecord(PreviousLedgers.key(checkpoint), checkpoint.note());
+            }
+        }
+        planTables();
+        planHolds();
+        planIndexes();
+        planImplicitTables();
+        planGrants();
+    }
+
+    /** The steps of a phase that are still to be taken, in their order. */
+    public List<Step> steps(Phase phase) {
+        return steps.getOrDefault(phase, List.of());
+    }
+
+    /** Why the import must not write; each is a sentence. */
+    public List<String> conflicts() {
+        return List.copyOf(conflicts);
+    }
+
+    /** Whether an earlier run has begun this import. */
+    public boolean isBegun() {
+        return begun >= 0;
+    }
+
+    /** Whether nothing is left to write. */
+    public boolean isComplete() {
+        return steps.isEmpty()
+                && !file.earlier().hasRecordsAfter(done)
+                && !file.later().hasRecordsAfter(done);
+    }
+
+    private boolean isSinceBegin(SystemEntry entry) {
+        return isBegun() && entry.sequence() > begun;
+    }
+
+    private void add(Phase phase, Step step) {
+        steps.computeIfAbsent(phase, unused -> new ArrayList<>()).add(step);
+    }
+
+    private void define(Phase phase, Operation definition) {
+        add(phase, db -> db.define(List.of(definition)));
+    }
+
+    /** Periods count from the import. If the clock is behind, the records look older than they are once it is corrected. */
+    private void checkClock() {
+        if (target.time() < file.source().time()
+                && definitions.tables().stream().anyMatch(Definitions.Table::hasRetention)) {
+            conflicts.add("the time of this database is %s, which is before the export at %s, so periods could end too"
+                            .formatted(
+                                    instant(target.time()),
+                                    instant(file.source().time()))
+                    + " early: correct the clock, or wait");
+        }
+    }
+
+    private static Instant instant(long micros) {
+        return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
+    }
+
+    /**
+     * A server or member that is too old must refuse the first write, and not a later one. The marker needs the level of
+     * holds, and each release that knows it knows all other definitions except {@code _rules}. So that table gets its
+     * first entry before the marker, with the value that applies anyway.
+     */
+    private void planLevel() {
+        boolean needsRules = !definitions.implicitTables()
+                || definitions.tables().stream().anyMatch(table -> !table.rule().isEmpty());
+        if (needsRules && target.entries(SystemEntry.RULES).isEmpty()) {
+            define(Phase.TABLES, new Operation.SetImplicitTables(true));
+        }
+    }
+
+    /** Records a text in {@code _holds}. The hold is released at once, so it protects nothing and takes no place. */
+    private void planRecord(String name, String text) throws IOException {
+        SystemEntry found = target.entries(SystemEntry.HOLDS).get(name);
+        if (found == null || !found.isActive()) {
+            define(Phase.TABLES, new Operation.PlaceHold(name, TableName.DEFAULT, name.getBytes(UTF_8), text));
+        }
+        define(Phase.TABLES, new Operation.ReleaseHold(name, text));
+    }
+
+    private void planTables() throws IOException {
+        Set<TableName> named = new HashSet<>();
+        definitions.holds().forEach(hold -> named.add(hold.table()));
+        definitions.indexes().forEach(index -> named.add(index.table()));
+        boolean implicit = allowsImplicitTables();
+        for (Definitions.Table table : definitions.tables()) {
+            Moment.Table existing = target.tables().get(table.name());
+            if (existing != null && !isBegun()) {
+                conflicts.add(
+                        "table '" + table.name() + "' exists, and definitions go only into new tables. To continue"
+                                + " an import, repeat it with the same file as the same principal");
+                continue;
+            }
+            // A table that was only written to stays so, unless a definition or this database needs it to be created.
+            boolean needed = named.contains(table.name()) || table.hasProperties() || (!implicit && existing == null);
+            boolean created = table.info().declared()
+                    || file.earlier().tables().contains(table.name())
+                    || (needed && !table.name().equals(TableName.DEFAULT));
+            planTable(table, existing == null ? null : existing.info(), created);
+        }
+    }
+
+    /** @param created whether the table must be created */
+    private void planTable(Definitions.Table table, @Nullable TableInfo existing, boolean created) throws IOException {
+        TableName name = table.name();
+        TableInfo wanted = table.info();
+        // The earlier records are written while the table is as it was for them.
+        boolean alters = file.earlier().tables().contains(name)
+                && (existing == null
+                        || file.earlier().hasRecordsAfter(done)
+                        || target.history(SystemEntry.TABLES, name.toString()).size() == 1);
+        boolean erasable = wanted.erasable() != alters;
+        if (existing == null) {
+            if (created) {
+                define(Phase.TABLES, new Operation.CreateTable(name, wanted.policy(), erasable));
+            }
+        } else if (existing.policy() != wanted.policy()
+                || existing.erasable() != erasable
+                || (created && !existing.declared())) {
+            changed("the policy or --erasable of table '" + name + "'");
+        }
+        // Only an erasable table can have erase_after, so that period comes with the alter.
+        RetentionRule retention =
+                alters ? new RetentionRule(table.retention().keep(), Duration.ZERO) : table.retention();
+        planProperties(table, retention);
+        if (alters) {
+            List<Operation> alter = TableDefinitions.alter(
+                    name, wanted.erasable(), null, orNull(table.retention().eraseAfter()), null, null);
+            add(Phase.ALTERS, db -> db.define(alter));
+        }
+    }
+
+    private void planProperties(Definitions.Table table, RetentionRule retention) throws IOException {
+        TableName name = table.name();
+        SystemEntry periods = target.entries(SystemEntry.RETENTION).get(name.toString());
+        if (periods != null && erasesEarlier(periods.fields(), retention)) {
+            changed("the retention of table '" + name + "'");
+        }
+        SystemEntry rule = target.entries(SystemEntry.RULES).get(name.toString());
+        if (rule != null && !rule.fields().text("require").equals(table.rule())) {
+            changed("the rule of table '" + name + "'");
+        }
+        boolean setsPeriods = periods == null && !retention.equals(RetentionRule.NONE);
+        boolean proves = table.proved() && !target.entries(SystemEntry.STATE).containsKey(name.toString());
+        boolean setsRule = rule == null && !table.rule().isEmpty();
+        // A rule binds only later puts. So the records that are older than their rule come before it here too.
+        if (setsRule && file.violations().containsKey(name)) {
+            define(Phase.END, new Operation.SetRule(name, table.rule()));
+            setsRule = false;
+        }
+        if (setsPeriods || proves || setsRule) {
+            List<Operation> alter = TableDefinitions.alter(
+                    name,
+                    null,
+                    setsPeriods ? orNull(retention.keep()) : null,
+                    setsPeriods ? orNull(retention.eraseAfter()) : null,
+                    proves ? true : null,
+                    setsRule ? table.rule() : null);
+            add(Phase.PROPERTIES, db -> db.define(alter));
+        }
+    }
+
+    private static @Nullable Duration orNull(Duration period) {
+        return period.isZero() ? null : period;
+    }
+
+    /** Whether an entry of {@code _retention} lets a value be erased earlier than a rule does. */
+    private static boolean erasesEarlier(ResponseFields periods, RetentionRule rule) throws IOException {
+        long eraseAfter = periods.number("erase_after");
+        return periods.number("keep") < rule.keep().toSeconds()
+                || (eraseAfter != 0
+                        && (rule.eraseAfter().isZero()
+                                || eraseAfter < rule.eraseAfter().toSeconds()));
+    }
+
+    private void changed(String what) {
+        conflicts.add(what + " is not as in the file" + (isBegun() ? ": it was changed after the import began" : ""));
+    }
+
+    private void planHolds() throws IOException {
+        Map<String, SystemEntry> holds = target.entries(SystemEntry.HOLDS);
+        for (Operation.PlaceHold hold : definitions.holds()) {
+            SystemEntry found = holds.get(hold.name());
+            if (found == null || !(found.isActive() || isSinceBegin(found))) {
+                define(Phase.HOLDS, hold);
+            } else if (!found.isActive()) {
+                conflicts.add("hold '" + hold.name() + "' was released after the import began");
+            } else if (!found.fields().text("table").equals(hold.table().toString())
+                    || !found.fields().text("prefix").equals(Base64.getEncoder().encodeToString(hold.prefix()))) {
+                conflicts.add("hold '" + hold.name() + "' stands here for other keys: rename it in the file");
+            }
+        }
+        int standing = 0;
+        for (SystemEntry hold : holds.values()) {
+            standing += hold.isActive() ? 1 : 0;
+        }
+        // A marker that was interrupted before its release stands now, but not when the holds are placed.
+        int needed = isBegun() ? 0 : Math.max(1, steps(Phase.HOLDS).size());
+        if (standing + needed > HOLDS_MAX) {
+            conflicts.add("%s stand here, and the import needs %s more, but the limit is %s"
+                    .formatted(
+                            CountFormat.format(standing, "hold"),
+                            CountFormat.format(needed),
+                            CountFormat.format(HOLDS_MAX)));
+        }
+    }
+
+    private void planIndexes() throws IOException {
+        for (Operation.CreateIndex index : definitions.indexes()) {
+            String what = "index '" + index.name() + "' of table '" + index.table() + "'";
+            SystemEntry found = target.entries(SystemEntry.INDEXES).get(index.table() + "/" + index.name());
+            if (index.unique() && target.sharded()) {
+                conflicts.add(what + " is unique, and shards have no unique indexes. To do without, set \"unique\""
+                        + " to false in its line of the file");
+            } else if (found == null) {
+                define(Phase.INDEXES, index);
+            } else if (!found.isActive()
+                    || !found.fields().text("fields").equals(index.fields())
+                    || found.fields().isTrue("unique") != index.unique()) {
+                changed(what);
+            }
+        }
+    }
+
+    private boolean allowsImplicitTables() throws IOException {
+        SystemEntry entry = target.entries(SystemEntry.RULES).get(IMPLICIT);
+        return entry == null || entry.fields().isTrue("allowed");
+    }
+
+    private void planImplicitTables() throws IOException {
+        if (definitions.implicitTables() || !allowsImplicitTables()) {
+            return;
+        }
+        for (SystemEntry entry : target.history(SystemEntry.RULES, IMPLICIT)) {
+            if (isSinceBegin(entry) && !entry.fields().isTrue("allowed")) {
+                changed("'table implicit'");
+                return;
+            }
+        }
+        target.tables().values().stream()
+                .map(Moment.Table::info)
+                .filter(table -> !table.declared() && !table.name().equals(TableName.DEFAULT))
+                .filter(table -> others.contains(table.name()))
+                .findFirst()
+                .ifPresent(table -> conflicts.add("the file switches implicit tables off, which would stop the writes"
+                        + " to table '" + table.name() + "': create that table first"));
+        define(Phase.END, new Operation.SetImplicitTables(false));
+    }
+
+    private void planGrants() throws IOException {
+        Map<Object, Principal> principals = new HashMap<>();
+        for (Account account : target.accounts()) {
+            if (account.principal().active()) {
+                principals.put(Definitions.Granted.principal(account), account.principal());
+            }
+        }
+        Map<Principal, Set<Grant>> missing = new LinkedHashMap<>();
+        for (Definitions.Granted granted : definitions.grants()) {
+            Principal principal = principals.get(granted.principal());
+            TableName table = granted.grant().table();
+            if (principal == null) {
+                conflicts.add(granted.who() + " does not exist here: add it with 'auth add-principal', or delete its"
+                        + " grants from the file");
+            } else if (!principal.grants().contains(granted.grant())) {
+                if (table == null ? !others.isEmpty() : others.contains(table)) {
+                    conflicts.add("the role %s would let %s into table '%s', which is not new: grant it yourself, or"
+                                    .formatted(
+                                            granted.grant().role(),
+                                            granted.who(),
+                                            table == null ? others.iterator().next() : table)
+                            + " delete it from the file");
+                }
+                missing.computeIfAbsent(principal, unused -> new TreeSet<>()).add(granted.grant());
+            }
+        }
+        for (Map.Entry<Principal, Set<Grant>> each : missing.entrySet()) {
+            planGrants(each.getKey(), each.getValue());
+        }
+    }
+
+    private void planGrants(Principal principal, Set<Grant> grants) throws IOException {
+        if (isBegun()) {
+            for (SystemEntry entry : target.history(SystemEntry.PRINCIPALS, principal.id())) {
+                if (grants.removeAll(entry.grants())) {
+                    conflicts.add("principal '" + principal.name() + "' has lost a role after the import began");
+                }
+                if (!isSinceBegin(entry)) {
+                    break; // That was its state when the import began.
+                }
+            }
+        }
+        if (grants.isEmpty()) {
+            return;
+        }
+        if (!target.rights().grants()) {
+            conflicts.add("this server grants no roles, because its authentication is off: set auth.enabled, or delete"
+                    + " the grants from the file");
+        }
+        if (principal.grants().size() + grants.size() > Principal.GRANTS_MAX) {
+            conflicts.add("principal '%s' would have %d grants, but the limit is %d"
+                    .formatted(principal.name(), principal.grants().size() + grants.size(), Principal.GRANTS_MAX));
+        }
+        add(Phase.END, db -> db.accounts().change(principal.id(), List.copyOf(grants), List.of()));
+    }
+}

@@ -1,0 +1,48 @@
+package io.blockdb.cli.definitions;
+
+import io.blockdb.access.Role;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.NotAllowedException;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.ResponseFields;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * What the user may do. Asking first leaves no refusals in the server's audit trail.
+ *
+ * @param admin whether the user may do everything
+ * @param audits whether the user may read the system tables
+ * @param grants whether the user may grant roles. A server without authentication lets nobody do that
+ */
+public record Rights(boolean admin, boolean audits, boolean grants) {
+    /** Those of whoever has the directory. */
+    static final Rights ALL = new Rights(true, true, true);
+
+    public static Rights of(Database db) throws IOException {
+        if (!(db instanceof RemoteDatabase server)) {
+            return ALL;
+        }
+        return server.execute(AdminCalls.report("/api/v1/auth/whoami").map(caller -> {
+            if (!caller.isTrue("auth_enabled")) {
+                return new Rights(true, true, false);
+            }
+            List<String> roles = caller.objectsIfAny("grants", Rights::role);
+            boolean admin = roles.contains(Role.ADMIN.toString());
+            return new Rights(admin, admin || roles.contains(Role.AUDITOR.toString()), admin);
+        }));
+    }
+
+    private static String role(ResponseFields grant) throws IOException {
+        return grant.text("role");
+    }
+
+    /** Returns these rights if they are those of an admin. */
+    public Rights requireAdmin() throws NotAllowedException {
+        if (!admin) {
+            throw new NotAllowedException("--definitions requires the role admin; nothing was written");
+        }
+        return this;
+    }
+}

@@ -1,0 +1,152 @@
+package io.blockdb.cli.export;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.definitions.DefinitionLines;
+import io.blockdb.cli.definitions.Definitions;
+import io.blockdb.cli.definitions.DefinitionsReader;
+import io.blockdb.cli.definitions.ErasableRecords;
+import io.blockdb.cli.definitions.Rights;
+import io.blockdb.cli.options.AtOption;
+import io.blockdb.cli.output.ErrorOutput;
+import io.blockdb.cli.prove.LedgerOption;
+import io.blockdb.cli.prove.SigningSource;
+import io.blockdb.db.TableInfo;
+import io.blockdb.imports.rows.DefinitionsInput.Mark;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Moment;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code export --definitions}: writes checkpoints, definitions and records, in the sections that the import reads.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class DefinitionsExport {
+    private static final int WRITERS_SHOWN = 5;
+
+    private final DatabaseProvider source;
+    private final ErrorOutput messages;
+    private final @Nullable AtOption writersAt;
+    private final boolean withRecords;
+    private final List<Checkpoint> checkpoints = new ArrayList<>();
+
+    /** Signs a directory now, because it is open only for reading during the export. */
+    DefinitionsExport(DatabaseProvider source, ErrorOutput messages, @Nullable AtOption writersAt, boolean withRecords)
+            throws IOException {
+        this.source = source;
+        this.messages = messages;
+        this.writersAt = writersAt;
+        this.withRecords = withRecords;
+        if (source.reading(DefinitionsExport::isDirectory)) {
+            checkpoints.add(new SigningSource(source, messages).checkpoint());
+        }
+    }
+
+    /** Also checks that the user may export the definitions of the whole database. */
+    private static boolean isDirectory(Database db) throws IOException {
+        Rights.of(db).requireAdmin();
+        if (db instanceof EmbeddedDatabase
+                && EmbeddedDatabase.engine(db).shard().layout() != null) {
+            throw new UsageException("this directory holds only one shard; to export with --definitions, start the"
+                    + " cluster and use --url");
+        }
+        return db instanceof EmbeddedDatabase;
+    }
+
+    /** Writes the file, and returns its definitions. */
+    Definitions write(Database db, Moment snapshot, @Nullable TableName only, Exporter exporter, OutputStream out)
+            throws IOException {
+        DefinitionsReader reader = new DefinitionsReader(db, snapshot, only);
+        Definitions definitions = reader.read(Rights.of(db), writersAt == null ? null : writersMoment(db));
+        if (only != null && definitions.tables().isEmpty()) {
+            return definitions;
+        }
+        sign(snapshot);
+        DefinitionLines.write(new Definitions.Source(db.expiryAfter(Duration.ZERO), checkpoints), definitions, out);
+
+        List<TableInfo> tables = withRecords
+                ? definitions.tables().stream().map(Definitions.Table::info).toList()
+                : List.of();
+        ErasableRecords erasable = new ErasableRecords(db);
+        Map<TableName, Predicate<Entry>> earlier = new HashMap<>();
+        write(Mark.EARLIER_RECORDS, out);
+        for (TableInfo table : tables) {
+            Predicate<Entry> canErase = erasable.of(table);
+            if (canErase != null) {
+                Predicate<Entry> differs = table.erasable() ? canErase.negate() : canErase;
+                earlier.put(table.name(), differs);
+                exporter.records(table.name(), differs);
+            }
+        }
+        write(Mark.RECORDS, out);
+        for (TableInfo table : tables) {
+            exporter.records(
+                    table.name(),
+                    earlier.getOrDefault(table.name(), entry -> false).negate());
+        }
+        write(Mark.END, out);
+        return definitions;
+    }
+
+    private Moment writersMoment(Database db) throws IOException {
+        try {
+            return AtOption.of(db, writersAt);
+        } catch (UsageException e) {
+            throw new UsageException(String.valueOf(e.getMessage()).replaceFirst("^--at", "--writers-at"));
+        }
+    }
+
+    /** Gets a checkpoint of each ledger that covers the snapshot. */
+    private void sign(Moment snapshot) throws IOException {
+        List<Long> heights = snapshot.cut().heights();
+        if (checkpoints.isEmpty()) {
+            for (DatabaseProvider ledger : new LedgerOption().all(source)) {
+                checkpoints.add(ledger.signing(db -> db.proofs().checkpoint()));
+            }
+        }
+        for (int shard = 0; shard < heights.size(); shard++) {
+            long size = checkpoints.get(shard).treeSize();
+            if (size <= heights.get(shard)) {
+                throw new IOException("the ledger has %s, but its newest checkpoint covers only %s. If a server has the"
+                                .formatted(
+                                        CountFormat.format(heights.get(shard) + 1, "block"), CountFormat.format(size))
+                        + " directory open, use --url. Otherwise export where the directory can be written to");
+            }
+        }
+    }
+
+    private static void write(Mark mark, OutputStream out) throws IOException {
+        out.write((mark.line() + "\n").getBytes(UTF_8));
+    }
+
+    /** Warns if the database is not closed. */
+    void warnOfWriters(DefinitionsReader reader) throws IOException {
+        List<String> writers = reader.writers();
+        if (!writers.isEmpty()) {
+            messages.warning(
+                    "%s can still write here (%s%s), and the file lacks later writes. docs/new-database.md says"
+                                    .formatted(
+                                            CountFormat.format(writers.size(), "principal"),
+                                            String.join(
+                                                    ", ", writers.subList(0, Math.min(WRITERS_SHOWN, writers.size()))),
+                                            writers.size() > WRITERS_SHOWN ? ", ..." : "")
+                            + " how to close a database");
+        }
+    }
+}

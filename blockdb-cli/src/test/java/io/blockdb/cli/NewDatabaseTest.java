@@ -1,0 +1,571 @@
+package io.blockdb.cli;
+
+import static io.blockdb.cli.OldDatabase.addPrincipals;
+import static io.blockdb.cli.OldDatabase.admin;
+import static io.blockdb.cli.OldDatabase.client;
+import static io.blockdb.cli.OldDatabase.erase;
+import static io.blockdb.cli.OldDatabase.field;
+import static io.blockdb.cli.OldDatabase.ok;
+import static io.blockdb.cli.OldDatabase.run;
+import static io.blockdb.cli.OldDatabase.serve;
+import static io.blockdb.cli.OldDatabase.state;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.net.httpserver.HttpExchange;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.CliHarness.Result;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Options;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.server.Server;
+import io.blockdb.service.TableDefinitions;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Continuing in a new database: {@code export --definitions} and {@code import --definitions}. */
+class NewDatabaseTest {
+    private static final String CARRIED = "2 holds, 2 value rules, 2 retention rules, 1 index, 6 grants,"
+            + " --proved of 1 table, 'table implicit off'";
+
+    /** A database with a past, and its export. No test changes them. */
+    private static CliHarness old;
+
+    private static String oldToken;
+    private static Path exported;
+
+    @TempDir
+    private Path temp;
+
+    @BeforeAll
+    static void live(@TempDir Path shared) {
+        old = new CliHarness(shared.resolve("old"));
+        oldToken = admin(old);
+        OldDatabase.live(old);
+        old.input(OldDatabase.PASSWORD).run("auth", "set-password", "billing").done();
+        ok(old, "key rotate");
+        exported = shared.resolve("move.jsonl");
+        assertContains(ok(old, "export --definitions -o " + exported), ", with " + CARRIED + "\n");
+    }
+
+    private static void assertContains(String text, String part) {
+        assertTrue(text.contains(part), text);
+    }
+
+    private static void assertRefused(Result result, int exit, String why) {
+        assertContains(result.err(), why);
+        assertEquals(exit, result.exit(), result.err());
+    }
+
+    private CliHarness directory(String name) {
+        return new CliHarness(temp.resolve(name));
+    }
+
+    /** A directory with the principals of the old database, without their roles. */
+    private CliHarness prepared(String name) {
+        CliHarness cli = directory(name);
+        admin(cli);
+        addPrincipals(cli);
+        return cli;
+    }
+
+    private Path edited(String from, String to) throws IOException {
+        String text = Files.readString(exported);
+        assertContains(text, from);
+        return Files.writeString(Files.createTempFile(temp, "edited", ".jsonl"), text.replace(from, to));
+    }
+
+    /** Asserts how a command ends, and that it adds no block. */
+    private static void assertWritesNothing(CliHarness cli, String command, int exit, String why) {
+        String blocks = ok(cli, "checkpoint");
+        assertRefused(run(cli, command), exit, why);
+        assertEquals(blocks, ok(cli, "checkpoint"));
+    }
+
+    /** Erases what the old database lets an admin erase, and fails to erase all else. */
+    private static void assertProtectsAsTheOldOne(CliHarness cli) {
+        assertRefused(erase(cli, "invoices", "i1"), 1, "10y");
+        assertRefused(erase(cli, "people", "ada/1"), 1, "case-17");
+        for (String permanent : List.of("visits v1", "visits v2", "frozen f2", "late l1", "notes n1")) {
+            String[] record = permanent.split(" ", -1);
+            assertRefused(erase(cli, record[0], record[1]), 1, "erasable");
+        }
+        for (String erasable : List.of("people bob/1", "visits v3", "frozen f1", "late l2")) {
+            String[] record = erasable.split(" ", -1);
+            Result erased = erase(cli, record[0], record[1]);
+            assertEquals(0, erased.exit(), erasable + erased.err());
+        }
+        assertRefused(run(cli, "put p3 {\"amount\":-1} -t payments"), 1, "requires amount >= 0");
+        assertRefused(run(cli, "put n2 plain -t notes"), 1, "implicit tables are off");
+    }
+
+    @Test
+    void aPlainExportNamesWhatItLeavesBehind() {
+        Result plain = run(old, "export -t invoices");
+        assertEquals("""
+                {"type":"table","table":"invoices","policy":"write-once","erasable":true}
+                {"table":"invoices","key":"i1","value":"{\\"amount\\":1}","encoding":"text"}
+                """, plain.out());
+        assertEquals(
+                "Note: the file leaves behind 1 value rule, 1 retention rule, 1 index, 2 grants, --proved of 1 table;"
+                        + " an admin carries these with --definitions\n",
+                plain.err());
+        assertContains(run(old, "export").err(), "leaves behind " + CARRIED + ";");
+        assertEquals("", run(old, "export -t notes").err());
+    }
+
+    @Test
+    void aReaderLearnsNothingOfHoldsAndCarriesNoDefinitions() throws IOException {
+        CliHarness directory = directory("served");
+        String token = admin(directory);
+        String readerToken = ok(directory, """
+                        table create mine --erasable
+                        table create other --erasable --keep 1y
+                        index create other by_x --field x
+                        auth add-principal reader --role reader --role writer --table mine
+                        auth token create reader""").strip();
+        try (Server server = serve(directory, 1)) {
+            CliHarness reader = client(server, readerToken);
+            String note =
+                    "Note: the file leaves behind any holds and grants; an admin carries these with --definitions\n";
+            assertEquals(note, run(reader, "export").err());
+            ok(client(server, token), "hold place secret --table mine --reason police");
+            assertEquals(note, run(reader, "export").err());
+
+            Path file = temp.resolve("refused.jsonl");
+            assertRefused(run(reader, "export --definitions -o " + file), 1, "requires the role admin");
+            assertFalse(Files.exists(file));
+            assertRefused(run(reader, "import --definitions " + exported), 1, "requires the role admin");
+        }
+    }
+
+    @Test
+    void aDirectoryContinuesInAnother() throws IOException {
+        CliHarness next = prepared("next");
+        assertWritesNothing(next, "import --definitions --dry-run " + exported, 0, "sets the rule after them");
+        Result imported = run(next, "import --definitions " + exported);
+        assertEquals(
+                "Note: table 'payments' has 1 older record that its rule would refuse. The import keeps all records,"
+                        + " and sets the rule after them\n",
+                imported.err());
+        assertContains(imported.out(), "The file has 8 tables and 15 records, with " + CARRIED + "\n");
+        assertEquals(state(old), state(next));
+        assertEquals(ok(old, "checkpoint"), ok(next, "checkpoint --previous"));
+        assertRefused(run(old, "checkpoint --previous"), 1, "continues no other");
+        assertEquals("{\"amount\":1}\n", ok(next.set("HOME", temp.toString()), "get i1 -t invoices --proved"));
+
+        List<Long> order = new ArrayList<>();
+        for (String entry : List.of(
+                "case-17 -t _holds", "invoices -t _rules", "invoices/by_amount -t _indexes", "i1 -t invoices")) {
+            order.add(Long.parseLong(field(ok(next, "get " + entry + " -o json"), "sequence_number")));
+        }
+        assertEquals(order.stream().sorted().toList(), order);
+        assertProtectsAsTheOldOne(next);
+        ok(next, "verify");
+    }
+
+    @Test
+    void theFileHasNoSecretAndNothingThatWasErasedOrEnded() throws IOException {
+        String text = Files.readString(exported);
+        for (String gone : List.of(
+                OldDatabase.PASSWORD, oldToken, "pbkdf2", "sha256", "hash", "forgotten", "former", "closed", "gone")) {
+            assertFalse(text.contains("\"" + gone), gone);
+        }
+    }
+
+    @Test
+    void anImportWithoutTheOptionWritesNothing() throws IOException {
+        CliHarness next = directory("next");
+        assertRefused(run(next, "import " + exported), 2, "import --definitions");
+        assertRefused(run(next.input(Files.readAllBytes(exported)), "import -"), 2, "import --definitions");
+        assertFalse(Files.exists(next.directory()));
+
+        // Release 0.3.0 does not know the first line, and reads each line as this import reads the others.
+        List<String> lines = Files.readAllLines(exported);
+        Result older = run(next.input(String.join("\n", lines.subList(1, lines.size()))), "import -");
+        assertEquals(1, older.exit());
+        assertContains(older.out(), "imported 0, already there 0, failed " + (lines.size() - 1));
+    }
+
+    @Test
+    void whatCannotWorkIsRefusedBeforeAnythingIsWritten() throws IOException {
+        String command = "import --definitions " + exported;
+        CliHarness missing = directory("missing");
+        assertRefused(run(missing, command), 1, "principal 'billing' does not exist here");
+        assertFalse(Files.exists(missing.directory()));
+
+        // Neither a name nor a removed principal stands in for an account or a group.
+        CliHarness namesakes = directory("namesakes");
+        ok(
+                namesakes,
+                "auth add-principal Ada\nauth add-principal Finance\nauth add-principal audit\nauth remove audit");
+        for (String who : List.of("'Ada' (subject 2482", "'Finance' (group finance", "'audit' does not")) {
+            assertWritesNothing(namesakes, command, 1, who);
+        }
+
+        CliHarness used = prepared("used");
+        ok(used, """
+                table create people --policy versioned --erasable
+                put d0 mine
+                put k v -t unrelated
+                hold place case-17 --table unrelated --reason another""");
+        for (String why : List.of(
+                "table 'people' exists",
+                "table 'default' exists",
+                "hold 'case-17' stands here for other keys",
+                "stop the writes to table 'unrelated'",
+                "the role auditor would let principal 'audit' into table 'unrelated'")) {
+            assertWritesNothing(used, command, 1, why);
+        }
+
+        CliHarness next = prepared("next");
+        long future = Instant.now().plus(Duration.ofDays(1)).getEpochSecond() * 1_000_000;
+        Path ahead = edited("\"time\":" + field(Files.readString(exported), "time"), "\"time\":" + future);
+        assertWritesNothing(next, "import --definitions " + ahead, 1, "periods could end too early");
+        for (Map.Entry<Path, String> damage : Map.of(
+                        edited("{\"section\":\"end\"}\n", ""), "cut off",
+                        edited("\"keep\":\"10y\"", "\"keep\":\"10y\",\"kept\":1"), "unknown field 'kept'",
+                        edited("\"keep\":\"10y\"", "\"keep\":\"12y\""), "cannot be erased after 11y",
+                        edited("amount >= 0", "amount >="), "line ",
+                        edited("\"name\":\"binary\"", "\"name\":\"case-17\""), "defines hold 'case-17' too",
+                        edited("\"record\",\"table\":\"notes\"", "\"record\",\"table\":\"x\""), "defines table 'x'",
+                        edited("--definitions\":1", "--definitions\":2"), "upgrade blockdb-cli",
+                        Files.writeString(temp.resolve("plain.jsonl"), ok(old, "export")), "has no definitions")
+                .entrySet()) {
+            assertWritesNothing(next, "import --definitions " + damage.getKey(), 2, damage.getValue());
+        }
+        assertWritesNothing(next, command + " --restart", 2, "cannot be used with --restart");
+        assertWritesNothing(next, "import --definitions -", 2, "needs a regular file");
+    }
+
+    @Test
+    void exportRefusesOptionsThatDoNotFit() {
+        assertRefused(run(old, "export --definitions --at 3"), 2, "would lack later holds");
+        assertRefused(run(old, "export --definitions --format csv"), 2, "writes jsonl, not csv");
+        assertRefused(run(old, "export --no-records"), 2, "needs --definitions");
+        assertRefused(run(old, "export --definitions --writers-at 99999"), 2, "--writers-at 99999: there is no such");
+        run(old, "export --definitions -t none").failed(1, "Error: there is no table 'none'");
+    }
+
+    @Test
+    void aNewYearGetsTheDefinitionsWithoutTheRecords() {
+        Path file = temp.resolve("year.jsonl.gz");
+        ok(old, "export --definitions --no-records -o " + file);
+        CliHarness next = prepared("next");
+        run(next, "import --definitions " + file).done();
+        Predicate<String> definition = line -> !line.contains("\"key\":") && !line.contains("\"notes\"");
+        assertEquals(state(old).stream().filter(definition).toList(), state(next));
+
+        String reminder = "ledger "
+                + ok(old, "checkpoint").lines().findFirst().orElseThrow().replaceAll(".*/", "");
+        assertRefused(run(next, "hold place new --table people --reason r"), 0, reminder + "): repeat the hold there");
+        assertRefused(run(next, "hold release new"), 0, "repeat the release there");
+    }
+
+    @Test
+    void oneTableWithAUniqueIndexJoinsADatabaseInUse() {
+        CliHarness first = directory("first");
+        Path file = temp.resolve("users.jsonl");
+        ok(first, """
+                table create users --policy versioned
+                index create users by_mail --field mail --unique
+                put u1 {"mail":"a"} -t users
+                put k v -t unrelated
+                auth add-principal root --role admin
+                table implicit off
+                export --definitions -t users -o\s""" + file);
+        CliHarness next = directory("next");
+        ok(next, "put k other -t unrelated\nimport --definitions " + file + "\nput k2 v -t unrelated");
+        assertRefused(run(next, "put u2 {\"mail\":\"a\"} -t users"), 1, "unique index 'by_mail'");
+    }
+
+    @Test
+    void aRepeatedImportUndoesNothing() throws IOException {
+        CliHarness next = prepared("next");
+        String command = "import --definitions " + exported;
+        ok(next, command + "\n" + """
+                hold release case-17
+                table alter visits --erase-after 5y
+                table alter frozen --erasable on
+                table alter payments --require ''
+                table alter invoices --proved off
+                index delete invoices by_amount
+                table implicit on
+                auth revoke billing --role writer --table invoices
+                put bob/1 newer -t people""");
+        assertEquals(0, erase(next, "people", "ada/1").exit());
+        assertWritesNothing(next, command, 0, "already imported");
+
+        Path again = temp.resolve("again.jsonl");
+        ok(old, "export --definitions -o " + again);
+        assertWritesNothing(next, "import --definitions " + again, 1, "table 'people' exists");
+    }
+
+    /** A server that passes requests on to a real one, but refuses the writes that a test chooses. */
+    private static final class Gate implements ScriptedServer.Reply, AutoCloseable {
+        private final ScriptedServer front = new ScriptedServer().then(this);
+        private final HttpClient http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        private final int port;
+        private volatile Predicate<ScriptedServer.Asked> passes = write -> true;
+
+        Gate(Server server) throws IOException {
+            this.port = server.port();
+        }
+
+        void passWrites(int count) {
+            int[] left = {count};
+            passes = write -> left[0]-- > 0;
+        }
+
+        @Override
+        public void to(HttpExchange exchange) throws IOException {
+            front.then(this);
+            ScriptedServer.Asked asked = front.last();
+            int status = 409;
+            byte[] body =
+                    "{\"type\":\"urn:blockdb:problem:Conflict\",\"status\":409,\"success\":false,\"error\":\"Conflict\",\"message\":\"gate\"}"
+                            .getBytes(StandardCharsets.UTF_8);
+            String type = "application/problem+json";
+            if (asked.method().equals("GET") || passes.test(asked)) {
+                HttpRequest.Builder request = HttpRequest.newBuilder(
+                                URI.create("http://127.0.0.1:" + port + asked.path()))
+                        .method(asked.method(), HttpRequest.BodyPublishers.ofString(asked.body()));
+                for (String name : List.of("Authorization", "Content-type", "Accept", "Idempotency-key")) {
+                    if (!asked.header(name).isEmpty()) {
+                        request.header(name, asked.header(name));
+                    }
+                }
+                HttpResponse<byte[]> answer = http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofByteArray())
+                        .join();
+                status = answer.statusCode();
+                body = answer.body();
+                type = answer.headers().firstValue("Content-Type").orElseThrow();
+            }
+            exchange.getResponseHeaders().set("Content-Type", type);
+            exchange.sendResponseHeaders(status, body.length);
+            exchange.getResponseBody().write(body);
+            exchange.close();
+        }
+
+        @Override
+        public void close() {
+            front.close();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void anImportThatIsInterruptedAfterEachWriteProtectsEveryRecordAndEnds() throws IOException {
+        CliHarness directory = directory("next");
+        String token = admin(directory);
+        addPrincipals(directory);
+        try (Server server = serve(directory, 1);
+                Gate gate = new Gate(server)) {
+            CliHarness next = client(server, token);
+            int runs = 0;
+            for (int exit = 1; exit != 0; runs++) {
+                assertTrue(runs < 60, "each run makes progress");
+                gate.passWrites(1);
+                Result result = run(client(gate.front.url(), token), "import --definitions --batch-size 2 " + exported);
+                exit = result.exit();
+                assertTrue(exit == 0 || result.err().contains("it continues\nError: gate"), result.err());
+                for (String kept : List.of("invoices i1", "people ada/1", "visits v1", "late l1", "frozen f2")) {
+                    String[] record = kept.split(" ", -1);
+                    if (run(next, "get " + record[1] + " -t " + record[0]).exit() == 0) {
+                        assertEquals(1, erase(next, record[0], record[1]).exit(), kept + " in run " + runs);
+                    }
+                }
+            }
+            assertTrue(runs > 30, "runs: " + runs);
+            assertEquals(1, ok(next, "history ada/1 -t people").lines().count());
+        }
+        assertEquals(state(old), state(directory));
+        assertProtectsAsTheOldOne(directory);
+    }
+
+    @Test
+    void anInterruptedImportDoesNotContinueIntoTablesThatProtectLess() throws IOException {
+        CliHarness directory = directory("next");
+        String token = admin(directory);
+        addPrincipals(directory);
+        String command = "import --definitions " + exported;
+        try (Server server = serve(directory, 1);
+                Gate gate = new Gate(server)) {
+            CliHarness next = client(server, token);
+            // A cluster with an older member refuses the first entry of _rules.
+            gate.passes =
+                    write -> !write.path().contains("implicit") && !write.body().contains("require");
+            String before = ok(next, "checkpoint");
+            assertRefused(run(client(gate.front.url(), token), command), 3, "gate");
+            assertEquals(before, ok(next, "checkpoint"));
+
+            gate.passes = write -> !write.path().contains("batch");
+            assertRefused(run(client(gate.front.url(), token), command), 3, "gate");
+            // A refusal that comes from the gate would have the exit code 3.
+            gate.passes = write -> false;
+            for (List<String> change : List.of(
+                    List.of("table alter invoices --erase-after 10y", "table alter invoices --erase-after 20y"),
+                    List.of("table alter visits --erasable on", "table alter visits --erasable off"),
+                    List.of("hold release case-17", "hold place case-17 --table people --prefix ada/ --reason r"))) {
+                ok(next, change.get(0));
+                assertRefused(run(client(gate.front.url(), token), command), 1, "after the import began");
+                ok(next, change.get(1));
+            }
+            String other = ok(next, "auth add-principal other --role admin\nauth token create other");
+            assertRefused(run(client(gate.front.url(), other.strip()), command), 1, "as the same principal");
+            assertRefused(run(next, command), 0, "continuing it");
+            assertProtectsAsTheOldOne(next);
+        }
+    }
+
+    /** The recipe of the manual, between servers. */
+    private void continueBetween(int oldShards, int newShards) throws IOException {
+        CliHarness from = directory("from");
+        CliHarness to = directory("to");
+        String fromToken = admin(from);
+        String toToken = admin(to);
+        try (Server fromServer = serve(from, oldShards);
+                Server toServer = serve(to, newShards)) {
+            CliHarness before = client(fromServer, fromToken);
+            CliHarness next = client(toServer, toToken);
+            OldDatabase.live(before);
+            addPrincipals(next);
+            String sequence = field(ok(before, "get i1 -t invoices -o json"), "sequence_number");
+            String receipt = ok(before, "receipt i1 -t invoices --sequence " + sequence);
+            List<String> open = state(before);
+            Path file = temp.resolve("move.jsonl.gz");
+            assertContains(run(before, "export --definitions").err(), "1 principal can still write here (billing)");
+
+            String billing = ok(before, "auth token create billing").strip();
+            String closed = Instant.now().toString();
+            ok(before, "auth revoke billing --role writer --table invoices");
+            assertEquals(
+                    1,
+                    run(client(fromServer, billing), "put i2 {\"amount\":2} -t invoices")
+                            .exit());
+            Result export = run(before, "export --definitions --writers-at " + closed + " -o " + file);
+            assertRefused(export, 0, "1 key left out");
+            assertFalse(export.err().contains("can still write"));
+            ok(next, "import --definitions " + file);
+            assertEquals(open, state(next));
+
+            // The auditor compares the recorded checkpoints with the old database, and gets a receipt of each record.
+            CliHarness auditor =
+                    client(toServer, ok(next, "auth token create audit").strip());
+            Path oldKeys = Files.writeString(temp.resolve("old.vkey"), ok(before, "key"));
+            Path newKeys = Files.writeString(temp.resolve("new.vkey"), ok(auditor, "key"));
+            List<String> ids = ok(auditor, "checkpoint --previous")
+                    .lines()
+                    .filter(line -> line.startsWith("blockdb/"))
+                    .map(line -> line.substring("blockdb/".length()))
+                    .toList();
+            assertEquals(oldShards, ids.size());
+            for (String id : ids) {
+                Path note = Files.writeString(temp.resolve(id), ok(auditor, "checkpoint --previous --ledger " + id));
+                ok(before, "verify --checkpoint " + note + " --verifier-key " + oldKeys);
+                assertNotEquals(0, run(next, "verify --checkpoint " + note).exit());
+                Path proof = Files.writeString(temp.resolve("proof"), ok(auditor, "receipt -t _holds continues-" + id));
+                ok(auditor, "check " + proof + " --key " + newKeys);
+            }
+            ok(next, "auth grant billing --role writer");
+            CliHarness writer =
+                    client(toServer, ok(next, "auth token create billing").strip());
+            ok(writer, "put i2 {\"amount\":2} -t invoices");
+            for (String forgery : List.of(
+                    "hold place continues-" + ids.get(0) + " --table default --reason forged",
+                    "put -t _holds continues-" + ids.get(0) + " forged",
+                    "delete -t _holds continues-" + ids.get(0))) {
+                assertNotEquals(0, run(writer, forgery).exit(), forgery);
+            }
+            assertProtectsAsTheOldOne(next);
+            ok(next, "verify");
+
+            // The old database still answers, proves and erases.
+            assertEquals(2, ok(before, "history ada/1 -t people").lines().count());
+            ok(before, "check " + Files.writeString(temp.resolve("proof"), receipt) + " --key " + oldKeys);
+            run(before.set("HOME", temp.toString()), "get i1 -t invoices --proved --verifier-key " + oldKeys)
+                    .proved();
+            assertEquals(0, erase(before, "people", "bob/1").exit());
+
+            if (newShards > 1) {
+                CliHarness unique = directory("unique");
+                ok(unique, "table create users\nindex create users by_mail --field mail --unique");
+                ok(unique, "export --definitions --force -o " + file);
+                String holds = ok(next, "scan -t _holds");
+                assertRefused(run(next, "import --definitions " + file), 1, "shards have no unique indexes");
+                assertEquals(holds, ok(next, "scan -t _holds"));
+                assertFalse(ok(next, "table list").contains("users"));
+            }
+        }
+        if (oldShards > 1) {
+            assertRefused(run(from, "export --definitions"), 2, "only one shard");
+            assertRefused(run(from, "import --definitions " + exported), 2, "only shard 0");
+        }
+    }
+
+    @Test
+    void oneLedgerContinuesInShards() throws IOException {
+        continueBetween(1, 2);
+    }
+
+    @Test
+    @Tag("full")
+    void shardsContinueInOneLedger() throws IOException {
+        continueBetween(3, 1);
+    }
+
+    @Test
+    @Tag("full")
+    void aThousandTablesWithAThousandHoldsTakeAFewRequestsEach() throws IOException {
+        int tables = 1000;
+        CliHarness from = directory("from");
+        admin(from);
+        try (BlockDb db = BlockDb.open(from.directory(), Options.defaults().withWalSyncIntervalMillis(1000))) {
+            for (int i = 0; i < tables; i++) {
+                TableName table = TableName.of("tenant" + i);
+                Operation.CreateTable create = new Operation.CreateTable(table, TablePolicy.VERSIONED, true);
+                db.shard().define(TableDefinitions.create(create, Duration.ofDays(1 + i), null, false, "n >= 0"), "");
+                db.shard().define(List.of(new Operation.PlaceHold("hold" + i, table, new byte[] {'k'}, "case")), "");
+                db.shard().define(List.of(new Operation.CreateIndex(table, "by_n", "n", false)), "");
+                db.put(table, new byte[] {'k'}, "{\"n\":1}".getBytes(StandardCharsets.UTF_8));
+            }
+        }
+        Path file = temp.resolve("tenants.jsonl");
+        ok(from, "export --definitions -o " + file);
+        CliHarness to = directory("to");
+        String token = admin(to);
+        try (Server server = serve(to, 1);
+                Gate gate = new Gate(server)) {
+            ok(client(gate.front.url(), token), "import --definitions " + file);
+            Map<Boolean, Long> reads = gate.front.asked().stream()
+                    .collect(Collectors.partitioningBy(asked -> asked.method().equals("GET"), Collectors.counting()));
+            assertTrue(reads.get(true) < 30 && reads.get(false) < 4 * tables + 10, reads::toString);
+        }
+        assertEquals(state(from), state(to));
+
+        Path more = temp.resolve("more.jsonl");
+        ok(old, "export --definitions -t frozen -o " + more);
+        assertWritesNothing(to, "import --definitions " + more, 1, "1,000 holds stand here");
+    }
+}

@@ -486,6 +486,8 @@ class RemoteTest {
                         + "{'id':'node2','reachable':true,'overwritten':true,'log_purged':false},"
                         + "{'id':'node3','reachable':false,'overwritten':false,'log_purged':false}]}");
 
+        server.json(200, "{'success':true,'height':3,'entries':[]}"); // The database continues no other.
+
         Result erased = cli.run("erase", "ada", "--sequence", "3", "--reason", "asked for", "--wait", "0");
 
         assertEquals("Successfully erased the value of ada (see _erasures, sequence 5)\n", erased.out());

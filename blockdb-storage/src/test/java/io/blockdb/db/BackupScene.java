@@ -42,6 +42,7 @@ import java.util.stream.Stream;
 final class BackupScene implements AutoCloseable {
     static final TableName PEOPLE = TableName.of("people");
     static final Duration LOCK = Duration.ofDays(90);
+    static final int LISTED_PACKS = 20;
     static final Path RESTORED = Path.of("/mnt/restored");
     static final CopyProgress QUIET = (done, total) -> {};
 
@@ -90,7 +91,7 @@ final class BackupScene implements AutoCloseable {
 
     BackupScene(int count, Duration lock, int packBytes, boolean encrypted) throws IOException {
         keyFile = encrypted ? keyFile.withNewKey(random) : keyFile;
-        policy = new BucketPolicy(lock, clock, 2, packBytes, 2);
+        policy = new BucketPolicy(lock, clock, 2, packBytes, 2, LISTED_PACKS);
         List<VerifierKey> first = new ArrayList<>();
         for (int shard = 0; shard < count; shard++) {
             shards.add(open(Workload.ROOT, options(new MemoryFileSystem())));

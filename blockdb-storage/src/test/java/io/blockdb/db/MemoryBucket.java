@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** A bucket with versions and locks that a test can copy, damage and interrupt thousands of times. */
 final class MemoryBucket implements Bucket {
@@ -23,6 +24,9 @@ final class MemoryBucket implements Bucket {
 
     /** The newest version of a name is first. */
     private final NavigableMap<String, List<Stored>> objects = new TreeMap<>();
+
+    /** Counts the names and versions that listings have returned. A real bucket takes a request for each thousand. */
+    final AtomicLong listed = new AtomicLong();
 
     private long ids;
     private volatile Hook hook = (verb, name) -> {};
@@ -193,6 +197,7 @@ final class MemoryBucket implements Bucket {
                 }
             }
         }
+        listed.addAndGet(names.size());
         return names;
     }
 
@@ -204,6 +209,7 @@ final class MemoryBucket implements Bucket {
                 boolean latest = true;
                 for (Stored version : object.getValue()) {
                     boolean marker = version.content == null;
+                    listed.incrementAndGet();
                     visitor.visit(new Version(
                             object.getKey(),
                             version.id,

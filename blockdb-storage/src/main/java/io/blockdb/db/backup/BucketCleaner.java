@@ -87,21 +87,25 @@ final class BucketCleaner {
                 return true;
             }
         }
-        List<Version> replaced = replacedPacks(PackRange.VALUES);
+        List<Version> replaced = replacedPacks(PackRange.VALUES, packs.listing());
         if (!replaced.isEmpty()) {
             objects.deleteValues(replaced);
             packs.list();
         }
-        return packs.damage() != null;
+        if (packs.damage() != null) {
+            return true;
+        }
+        packs.cleaned();
+        return false;
     }
 
     /** The unlocked objects of packs that a larger pack or a higher generation replaces. */
-    private List<Version> replacedPacks(String prefix) throws IOException {
+    private List<Version> replacedPacks(String prefix, PackListing listing) throws IOException {
         PackCatalog catalog = packs.catalog();
         List<PackRange> live = catalog.live();
         Set<PackRange> needed = new HashSet<>(live);
         List<Version> replaced = new ArrayList<>();
-        for (Version version : objects.versions(prefix)) {
+        for (Version version : listing.versions(prefix)) {
             PackRange range = PackRange.of(version.name());
             if (range == null
                     || refusedPacks.contains(version)
@@ -139,7 +143,8 @@ final class BucketCleaner {
             return true;
         }
         if (packsPause.hasEnded()) {
-            refusedPacks.addAll(objects.bucket().deleteVersions(replacedPacks(PackRange.PACKS)));
+            refusedPacks.addAll(
+                    objects.bucket().deleteVersions(replacedPacks(PackRange.PACKS, new PackListing(objects, null))));
             packsPause.start(PACKS_PAUSE);
         }
         pause.start(PAUSE.plus(PAUSE_PER_PAGE.multipliedBy(pages)));

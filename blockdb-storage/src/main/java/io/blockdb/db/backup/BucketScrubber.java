@@ -19,7 +19,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for lost and damaged objects. Each round lists the packs, reads the steps and points after them, and reads the
+ * Looks for lost and damaged objects. Each round lists packs, reads the steps and points after them, and reads the
  * packs whose turn it is. The clock gives each pack its turn, so a restart does not begin with the first one again.
  *
  * <p>Threading: one thread.
@@ -64,7 +64,7 @@ final class BucketScrubber {
         if (!pause.hasEnded()) {
             return false;
         }
-        List<PackRange> live = packs.list().live();
+        List<PackRange> live = packs.listRound().live();
         Instant now = clock.instant();
         Instant before = lastRound;
         if (before == null) {

@@ -6,6 +6,7 @@ import io.blockdb.db.backup.PackFormat.PackHeader;
 import io.blockdb.db.backup.PackFormat.PackValues;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The packs of a backup, from one listing. Their names say all that a reader must know, so no other object lists them.
+ * The packs of a backup, as listings have shown them. Their names say all that a reader must know, so no other object lists them.
  * A pack is known while either of its two objects exists.
  *
  * <p>Threading: one thread.
@@ -37,11 +38,23 @@ public final class PackCatalog {
     /** The highest generation of each stem. */
     private final Map<String, String> newest = new HashMap<>();
 
+    /** Lists all packs. */
     PackCatalog(BucketObjects objects) throws IOException {
-        this.objects = objects;
+        this(objects, List.of());
         for (String prefix : List.of(PackRange.PACKS, PackRange.VALUES)) {
             objects.storedNames(prefix, "", Integer.MAX_VALUE).forEach(this::add);
         }
+    }
+
+    /** @param names of objects; the generations of a stem are in order */
+    PackCatalog(BucketObjects objects, Collection<String> names) {
+        this.objects = objects;
+        names.forEach(this::add);
+    }
+
+    /** The names of the highest generations. */
+    Collection<String> names() {
+        return newest.values();
     }
 
     /** Takes note of an object, which is the highest generation of its stem. */

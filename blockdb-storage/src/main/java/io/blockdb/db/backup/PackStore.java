@@ -2,6 +2,7 @@ package io.blockdb.db.backup;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.bucket.Bucket;
+import io.blockdb.bucket.Bucket.Version;
 import io.blockdb.db.backup.BucketFormat.End;
 import io.blockdb.db.backup.BucketFormat.Point;
 import io.blockdb.db.backup.BucketFormat.Step;
@@ -21,7 +22,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +56,14 @@ final class PackStore {
     private final Set<PackRange> archived = new HashSet<>();
 
     private volatile @Nullable String gap;
-    private @Nullable PackCatalog catalog;
+    private final ListingSchedule schedule;
+
+    /** What the listings so far have shown. */
+    private PackCatalog catalog;
+
+    /** Whether the bucket may have changed since then by a write of this one. */
+    private boolean outdated = true;
+
     private long listedAtRestart;
 
     PackStore(BucketObjects objects, SourceLedgers ledgers, BucketWriter writer, BucketPolicy policy) {
@@ -60,45 +71,95 @@ final class PackStore {
         this.ledgers = ledgers;
         this.writer = writer;
         this.policy = policy;
+        this.schedule = new ListingSchedule(objects, policy);
+        this.catalog = new PackCatalog(objects, List.of());
     }
 
     PackCatalog catalog() throws IOException {
-        PackCatalog known = catalog;
-        return known == null || listedAtRestart != writer.restarts() ? list() : known;
+        return outdated || listedAtRestart != writer.restarts() ? list() : catalog;
     }
 
-    /** Lists the packs again, and notes those that are missing or hidden. */
+    /** As {@link #list}, with the slice of the old packs whose turn it is. */
+    PackCatalog listRound() throws IOException {
+        schedule.beginRound(catalog);
+        return list();
+    }
+
+    /** Lists the packs again that the {@link ListingSchedule} names, and notes those that are missing or hidden. */
     PackCatalog list() throws IOException {
-        catalog = null;
-        listedAtRestart = writer.restarts();
-        PackCatalog fresh = new PackCatalog(objects);
-        Set<String> sound = new HashSet<>();
-        for (String prefix : fresh.all().isEmpty() ? List.<String>of() : List.of(PackRange.PACKS, PackRange.VALUES)) {
-            sound.addAll(objects.names(prefix, "", Integer.MAX_VALUE));
-            objects.versions(prefix).stream()
-                    .filter(version -> !version.latest() && !version.deleteMarker())
-                    .forEach(version -> sound.remove(version.name()));
+        outdated = true;
+        long restarts = writer.restarts();
+        if (listedAtRestart != restarts) {
+            listedAtRestart = restarts;
+            schedule.writerChanged();
         }
-        Set<String> stems = new HashSet<>();
+        PackListing listing = listing();
+        SortedSet<String> stored = new TreeSet<>(catalog.names());
+        stored.removeIf(name -> listing.covers(Objects.requireNonNull(PackRange.of(name))));
+        Set<String> sound = new HashSet<>();
+        for (String prefix : List.of(PackRange.PACKS, PackRange.VALUES)) {
+            List<String> current = listing.currentNames(prefix);
+            stored.addAll(current);
+            sound.addAll(current);
+            for (Version version : versionsIfNeeded(listing, prefix, stored)) {
+                if (!version.deleteMarker()) {
+                    stored.add(version.name());
+                    if (!version.latest()) {
+                        sound.remove(version.name());
+                    }
+                }
+            }
+        }
+        PackCatalog fresh = new PackCatalog(objects, stored);
+        List<PackRange> live = fresh.live();
         String firstGap = null;
         long end = 0;
-        for (PackRange range : fresh.live()) {
+        for (PackRange range : live) {
             if (range.from() > end && firstGap == null) {
                 firstGap = "the pack of the steps " + end + " to " + (range.from() - 1) + " is missing";
             }
             end = range.to();
-            stems.addAll(List.of(range.blocks(), range.values()));
+            for (String stem : listing.covers(range) ? List.of(range.blocks(), range.values()) : List.<String>of()) {
+                if (!sound.contains(fresh.name(stem))) {
+                    damaged.put(stem, fresh.name(stem) + " is missing or hidden");
+                }
+            }
         }
-        stems.stream()
-                .filter(stem -> !sound.contains(fresh.name(stem)))
-                .forEach(stem -> damaged.put(stem, fresh.name(stem) + " is missing or hidden"));
+        Set<PackRange> needed = new HashSet<>(live);
         archived.clear();
-        damaged.keySet().retainAll(stems);
+        damaged.keySet().removeIf(stem -> !needed.contains(PackRange.of(fresh.name(stem))));
         bounds.keySet().retainAll(fresh.all());
-        checked.keySet().retainAll(new HashSet<>(fresh.live()));
+        checked.keySet().retainAll(needed);
         gap = firstGap;
         catalog = fresh;
+        outdated = false;
         return fresh;
+    }
+
+    /** A backup without packs works without the right to list versions. */
+    private static List<Version> versionsIfNeeded(PackListing listing, String prefix, Set<String> stored)
+            throws IOException {
+        try {
+            return listing.versions(prefix);
+        } catch (Bucket.RefusedException refused) {
+            if (!stored.isEmpty()) {
+                throw refused;
+            }
+            return List.of();
+        }
+    }
+
+    /** What the next listing covers. Damage may come from a change elsewhere, so it covers all while any is known. */
+    PackListing listing() {
+        if (damage() != null) {
+            schedule.addAll();
+        }
+        return schedule.next(catalog);
+    }
+
+    /** Says that no replaced values are left in what {@link #listing} covers. */
+    void cleaned() {
+        schedule.cleaned();
     }
 
     /** One thing that is wrong with the packs, or null. */
@@ -207,7 +268,8 @@ final class PackStore {
         PackRange range = new PackRange(header.start().steps(), header.end().steps(), interim);
         PackCatalog before = catalog();
         writer.preparePack();
-        catalog = null;
+        outdated = true;
+        schedule.add(range, before);
         bounds.remove(range);
         checked.remove(range);
         if (!before.exists(range.values()) || damaged.containsKey(range.values())) {
@@ -321,9 +383,15 @@ final class PackStore {
     void replaceValues(PackRange range, PackValues values) throws IOException {
         PackCatalog known = catalog();
         String name = known.nextName(range.values());
-        catalog = null;
-        objects.putPackValues(name, PackFormat.encode(values));
-        known.add(name);
-        catalog = known;
+        outdated = true;
+        try {
+            objects.putPackValues(name, PackFormat.encode(values));
+            known.add(name);
+            outdated = false;
+        } finally {
+            if (outdated) {
+                schedule.add(range, known);
+            }
+        }
     }
 }

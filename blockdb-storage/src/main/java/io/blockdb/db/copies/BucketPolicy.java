@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
  * @param packSteps this many steps are packed without waiting for their age
  * @param packBytes a pack is full at this size
  * @param mergeCount this many interim packs are merged without waiting for their age
+ * @param listedPacks up to this many packs are listed all at once, and more in slices
  */
-public record BucketPolicy(Duration lock, InstantSource clock, int packSteps, int packBytes, int mergeCount) {
+public record BucketPolicy(
+        Duration lock, InstantSource clock, int packSteps, int packBytes, int mergeCount, int listedPacks) {
     /** How long steps and points stay beside their pack. Shards can be restored to each of these points. */
     public static final Duration STEP_LIFE = Duration.ofDays(1);
 
@@ -23,6 +25,11 @@ public record BucketPolicy(Duration lock, InstantSource clock, int packSteps, in
 
     public static final InstantSource MACHINE =
             () -> Instant.ofEpochMilli(Environment.system().clock().micros() / 1000);
+
+    /** Lists as many packs at once as one request returns. */
+    public BucketPolicy(Duration lock, InstantSource clock, int packSteps, int packBytes, int mergeCount) {
+        this(lock, clock, packSteps, packBytes, mergeCount, 1000);
+    }
 
     /** The policy of a server. A pack is built in memory, so a small heap gets smaller packs. */
     public static BucketPolicy of(Duration lock) {

@@ -4,10 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of background verification since the database was opened.
+ * The results of background verification since the database was opened. A round may have begun before that. It reports
+ * damage within minutes, without waiting for its end.
  *
  * @param rounds number of complete rounds
- * @param finishedAt end of the last round, in microseconds since the Unix epoch; 0 if there was none
+ * @param finishedAt end of the last complete round, or when the present one last reported damage, in microseconds since
+ *     the Unix epoch; 0 if neither has happened
  * @param failures damage that the last round found, in ledger order
  * @param problem why the last round could not be finished, or null
  */

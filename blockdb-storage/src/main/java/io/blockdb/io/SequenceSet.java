@@ -1,5 +1,8 @@
 package io.blockdb.io;
 
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -17,6 +20,7 @@ public final class SequenceSet {
 
     private static final int PAGE = 4096;
     private static final int SHOWN = 10;
+    private static final int ENCODED_PAGES_MAX = 256;
 
     private final NavigableMap<Long, BitSet> pages = new TreeMap<>();
     private long size;
@@ -80,6 +84,34 @@ public final class SequenceSet {
     /** All sequences, in order. */
     public LongStream stream() {
         return LongStream.iterate(next(0), sequence -> sequence != NONE, sequence -> next(sequence + 1));
+    }
+
+    /**
+     * Writes a limited number of pages, beginning with the one that has a sequence.
+     *
+     * @return the first sequence of the set that was not written, or {@link #NONE}
+     */
+    public long encodeSome(ByteWriter out, long from) {
+        int left = ENCODED_PAGES_MAX;
+        for (Map.Entry<Long, BitSet> page : pages.tailMap(from / PAGE).entrySet()) {
+            if (left-- == 0) {
+                return next(page.getKey() * PAGE);
+            }
+            out.varint(page.getKey()).sized(page.getValue().toByteArray());
+        }
+        return NONE;
+    }
+
+    /** Adds the pages that {@link #encodeSome} has written. The set must not have any of them. */
+    public void decode(ByteReader in) throws CorruptionException {
+        while (in.remaining() > 0) {
+            long page = in.varint();
+            BitSet bits = BitSet.valueOf(in.sized());
+            if (bits.isEmpty() || bits.length() > PAGE || pages.putIfAbsent(page, bits) != null) {
+                throw in.corrupt(0, "page " + page + " of a set of sequences is empty, too long or repeated");
+            }
+            size += bits.cardinality();
+        }
     }
 
     /** The first few sequences, for a message. */

@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -131,16 +133,24 @@ public final class TreeAudit implements Closeable {
         /** Combines the hashes that do not fill a group yet with the hash of everything to the right of them. */
         private @Nullable Hash edge(@Nullable Hash right) {
             Hash hash = right;
+            for (Hash left : subtrees()) {
+                hash = hash == null ? left : MerkleTree.nodeHash(left, hash);
+            }
+            return hash;
+        }
+
+        /** The roots of the perfect subtrees of the hashes that do not fill a group yet, from right to left. */
+        private List<Hash> subtrees() {
+            List<Hash> roots = new ArrayList<>();
             int rest = (int) (count % GROUP);
             for (int width = 1; rest > 0; width *= 2) {
                 if ((rest & width) != 0) {
                     rest -= width;
-                    byte[] part = Arrays.copyOfRange(group, rest * LENGTH, (rest + width) * LENGTH);
-                    Hash left = MerkleTree.root(part, width);
-                    hash = hash == null ? left : MerkleTree.nodeHash(left, hash);
+                    roots.add(
+                            MerkleTree.root(Arrays.copyOfRange(group, rest * LENGTH, (rest + width) * LENGTH), width));
                 }
             }
-            return hash;
+            return roots;
         }
     }
 
@@ -216,10 +226,48 @@ public final class TreeAudit implements Closeable {
         }
     }
 
+    /** The hashes of each level that do not fill a group yet. They sum up all blocks so far. */
+    public List<Hash> openHashes() {
+        List<Hash> hashes = new ArrayList<>();
+        for (Level level : levels) {
+            for (int i = 0; i < level.count % GROUP; i++) {
+                hashes.add(Hash.of(level.group, i * LENGTH, LENGTH));
+            }
+        }
+        return hashes;
+    }
+
+    /**
+     * Continues after the blocks that an earlier audit has checked. Call this before the first block.
+     *
+     * @param open the {@link #openHashes} of that audit
+     * @return the tree of these blocks
+     */
+    public MerkleTree continueAfter(long checked, List<Hash> open) {
+        blocks = checked;
+        Iterator<Hash> hashes = open.iterator();
+        List<Hash> subtrees = new ArrayList<>();
+        for (int height = 0; height < levels.size(); height++) {
+            Level level = levels.get(height);
+            level.count = checked >> (height * TreeFormat.HEIGHT_STEP);
+            for (int i = 0; i < level.count % GROUP; i++) {
+                hashes.next().copyTo(level.group, i * LENGTH);
+            }
+            subtrees.addAll(level.subtrees());
+        }
+        Collections.reverse(subtrees);
+        return new MerkleTree(checked, subtrees);
+    }
+
+    /** The differences so far, in the order in which they were found. */
+    public List<CorruptionException> differences() {
+        levels.forEach(level -> level.tellBad(level.count));
+        return List.copyOf(problems);
+    }
+
     /** Returns all differences, in the order in which they were found. Call this after the last block. */
     public List<CorruptionException> finish() {
-        levels.forEach(level -> level.tellBad(level.count));
-        List<CorruptionException> all = new ArrayList<>(problems);
+        List<CorruptionException> all = new ArrayList<>(differences());
         if (blocks < recorded()) {
             all.add(new CorruptionException(
                     TreeFormat.DIRECTORY + "/" + TreeFormat.STATE,

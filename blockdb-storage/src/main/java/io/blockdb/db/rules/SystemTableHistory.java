@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +87,11 @@ public final class SystemTableHistory {
         this.retention = retention;
         this.isWhole = isWhole;
         this.erasures = erasures;
+    }
+
+    /** The sequences of the entries that have prepared the open parts. */
+    public LongStream openParts() {
+        return parts.values().stream().mapToLong(OpenPart::sequence);
     }
 
     boolean isActive(String principalId) {

@@ -90,13 +90,11 @@ final class AuditPool implements AutoCloseable {
         return results;
     }
 
-    /** The total of the sums of all threads. No batch may be waiting. */
-    EntrySums sums(long end) {
-        EntrySums sums = new EntrySums(end);
+    /** Moves the sums of all threads to a total. No batch may be waiting. */
+    void moveSumsTo(EntrySums total) {
         synchronized (made) {
-            made.forEach(audit -> sums.add(audit.sums()));
+            made.forEach(audit -> audit.sums().moveTo(total));
         }
-        return sums;
     }
 
     /** Receives the result of a task. */

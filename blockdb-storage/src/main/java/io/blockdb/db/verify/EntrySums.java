@@ -1,7 +1,12 @@
 package io.blockdb.db.verify;
 
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Sums of {@link EntryHash}es, independent of the order of the entries. There is one sum for each of up to 4096 ranges
@@ -53,11 +58,33 @@ final class EntrySums {
         return (long) stretch << shift;
     }
 
-    void add(EntrySums other) {
+    /** Adds these sums to others with the same end, and sets them to zero. */
+    void moveTo(EntrySums other) {
         for (int i = 0; i < count.length; i++) {
-            count[i] += other.count[i];
-            high[i] += other.high[i];
-            low[i] += other.low[i];
+            other.count[i] += count[i];
+            other.high[i] += high[i];
+            other.low[i] += low[i];
+        }
+        Stream.of(count, high, low).forEach(sums -> Arrays.fill(sums, 0));
+    }
+
+    void encode(ByteWriter out) {
+        for (int i = 0; i < count.length; i++) {
+            out.varint(count[i]);
+            if (count[i] > 0) {
+                out.i64(high[i]).i64(low[i]);
+            }
+        }
+    }
+
+    /** Reads what {@link #encode} has written for the same end. These sums must be zero. */
+    void decode(ByteReader in) throws CorruptionException {
+        for (int i = 0; i < count.length; i++) {
+            count[i] = in.varint();
+            if (count[i] > 0) {
+                high[i] = in.i64();
+                low[i] = in.i64();
+            }
         }
     }
 

@@ -1,11 +1,13 @@
 package io.blockdb.db.verify;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.IndexHit;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.rules.RetentionHistory;
 import io.blockdb.db.rules.SystemTableHistory;
 import io.blockdb.io.SequenceSet;
@@ -51,11 +53,10 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
     /** Null if only a part of the database is verified. */
     private final @Nullable ErasureTargetAudit targets;
 
-    /** The values that an entry erases. */
-    private final SequenceSet erased = new SequenceSet();
+    /** The sets of the same names in the {@link AuditState}. */
+    private final SequenceSet erased;
 
-    /** The values that are marked as erased, until the entry that erases them is read. */
-    private final SequenceSet missing = new SequenceSet();
+    private final SequenceSet missing;
 
     /** The values that only entries after the verified blocks erase. */
     private final SequenceSet erasedLater = new SequenceSet();
@@ -82,10 +83,12 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
         void forEach(Predicate<LedgerBlock> goOn) throws IOException;
     }
 
-    ErasureCheck(DamageCollector damages, Ledger ledger, VerifyScope scope, long doneThrough) {
+    ErasureCheck(DamageCollector damages, Ledger ledger, VerifyScope scope, AuditState state) {
         this.damages = damages;
         this.ledger = ledger;
-        this.doneThrough = doneThrough;
+        this.doneThrough = state.erasuresDoneThrough;
+        this.erased = state.erased;
+        this.missing = state.missing;
         this.targets = scope.isWhole() ? new ErasureTargetAudit(ledger, retention) : null;
     }
 
@@ -155,6 +158,35 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
             doubtful.add(failure);
             doubted.add(failure.sequence());
         }
+    }
+
+    /**
+     * The failures that are certain although blocks are left. If there are none, the {@link AuditState} has all that
+     * matters of the blocks so far.
+     *
+     * @param index of the open database; it knows whether a doubtful value is being overwritten
+     */
+    List<Failure> failuresSoFar(LsmIndex index) throws IOException {
+        List<Failure> certain = new ArrayList<>();
+        for (Failure failure : doubtful) {
+            long target = failure.sequence();
+            IndexHit erasure = index.get(SystemTables.ERASURES, SystemTables.erasureKey(target), Long.MAX_VALUE);
+            if (erasure == null || erasure.sequence() < doneThrough) {
+                certain.add(failure);
+            } else if (!erased.contains(target)) {
+                missing.add(target); // The ledger must still show that entry.
+            }
+        }
+        repeated.forEach((sequence, target) -> certain.add(repeatedSomewhere(sequence, target)));
+        if (targets != null) {
+            certain.addAll(targets.check().failures());
+        }
+        return certain;
+    }
+
+    private static Failure repeatedSomewhere(long sequence, long target) {
+        return new Failure(
+                "ledger/", 0, -1, "_erasures: sequence " + sequence + " erases sequence " + target + " again");
     }
 
     /**
@@ -236,8 +268,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
             }
             return !repeated.isEmpty();
         });
-        repeated.forEach((sequence, target) -> damages.add(new Failure(
-                "ledger/", 0, -1, "_erasures: sequence " + sequence + " erases sequence " + target + " again")));
+        repeated.forEach((sequence, target) -> damages.add(repeatedSomewhere(sequence, target)));
     }
 
     private static long readableTargetOf(LedgerBlock block, int number) {

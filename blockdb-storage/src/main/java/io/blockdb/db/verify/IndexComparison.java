@@ -4,6 +4,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.db.index.IndexValue;
@@ -19,7 +20,11 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
@@ -28,10 +33,17 @@ import org.jspecify.annotations.Nullable;
  * Reads the whole index, the SSTables from the disk, and sums up its content for a comparison with the ledger. The
  * index must contain exactly the entries of the ledger. Uses a constant amount of memory.
  *
+ * <p>In the background it reads one range of keys after another. A compaction replaces files, but moves no entry to another
+ * key. So a later process can continue after the last range, with the files that it has.
+ *
  * <p>Threading: one thread at a time. The threads of the {@link AuditPool} read the SSTables.
  */
 final class IndexComparison {
+    /** A range of keys is so large that at most one byte in this many is read again for the next range. */
+    private static final int REREAD_SHARE = 4;
+
     private final PinnedSstables tables;
+    private final AuditState state;
     private final Path root;
     private final IndexContent content;
     private final VerifyScope scope;
@@ -79,7 +91,7 @@ final class IndexComparison {
             Path root,
             IndexContent content,
             VerifyScope scope,
-            byte[] hashKey,
+            AuditState state,
             long begin,
             ReadThrottle progress,
             ReadThrottle throttle) {
@@ -87,11 +99,12 @@ final class IndexComparison {
         this.root = root;
         this.content = content;
         this.scope = scope;
-        this.hashKey = hashKey;
+        this.state = state;
+        this.hashKey = state.hashKey;
         this.begin = begin;
         this.progress = progress;
         this.throttle = throttle;
-        this.sums = new EntrySums(content.end());
+        this.sums = state.indexSums;
     }
 
     /** The name of an SSTable in reports. */
@@ -102,27 +115,91 @@ final class IndexComparison {
     /** The result for a file. */
     private record FileResult(SstableInfo file, @Nullable Failure failure) {}
 
-    /** Reads the whole index. Returns whether that succeeded. */
-    boolean read(AuditPool pool, DamageCollector damages) throws IOException {
-        List<Callable<FileResult>> tasks = new ArrayList<>();
-        for (SstableInfo file : content.files()) {
-            if (mayHold(file)) {
-                tasks.add(() -> new FileResult(file, read(file)));
+    /** The index keys after one key, and up to another one. Null stands for no bound. */
+    @SuppressWarnings("ArrayRecordComponent") // Nobody changes the keys, or compares two ranges.
+    private record KeyRange(byte @Nullable [] after, byte @Nullable [] last) {
+        boolean has(byte[] key) {
+            return !beginsAfter(key) && reaches(key);
+        }
+
+        boolean beginsAfter(byte[] key) {
+            return after != null && Arrays.compareUnsigned(key, after) <= 0;
+        }
+
+        boolean reaches(byte[] key) {
+            return last == null || Arrays.compareUnsigned(key, last) <= 0;
+        }
+    }
+
+    /**
+     * Reads the index from the key of the state on. Returns whether that succeeded.
+     *
+     * @param pause comes between ranges of keys; null to read all at once
+     */
+    boolean read(AuditPool pool, DamageCollector damages, @Nullable Pause pause) throws IOException {
+        KeyRange rest = new KeyRange(state.indexKey, null);
+        List<SstableInfo> left = new ArrayList<>(content.files());
+        left.removeIf(file -> !mayHold(file) || rest.beginsAfter(file.largestKey()));
+        for (byte[] last; pause != null && (last = rangeEnd(left)) != null; ) {
+            read(left, new KeyRange(state.indexKey, last), pool, damages);
+            state.indexKey = last;
+            if (pause.isDue()) {
+                pause.run();
             }
         }
+        read(left, new KeyRange(state.indexKey, null), pool, damages);
+        return whole;
+    }
+
+    /** The last key of the next range, or null if that takes all the rest. */
+    private byte @Nullable [] rangeEnd(List<SstableInfo> files) {
+        List<SstableInfo> byFirst = new ArrayList<>(files);
+        byFirst.sort(Comparator.comparing(SstableInfo::smallestKey, Arrays::compareUnsigned));
+        List<SstableInfo> byLast = new ArrayList<>(files);
+        byLast.sort(Comparator.comparing(SstableInfo::largestKey, Arrays::compareUnsigned));
+        long read =
+                content.memtables().stream().mapToLong(Memtable::memoryBytes).sum();
+        long finished = 0;
+        for (int ended = 0, begun = 0; ended < files.size() - 1; ended++) {
+            byte[] last = byLast.get(ended).largestKey();
+            while (begun < files.size()
+                    && Arrays.compareUnsigned(byFirst.get(begun).smallestKey(), last) <= 0) {
+                read += byFirst.get(begun++).fileSize();
+            }
+            finished += byLast.get(ended).fileSize();
+            if (finished >= REREAD_SHARE * (read - finished)) {
+                return last;
+            }
+        }
+        return null;
+    }
+
+    /** Adds a range to the sums. Takes the files from the list that are finished or damaged. */
+    private void read(List<SstableInfo> left, KeyRange range, AuditPool pool, DamageCollector damages)
+            throws IOException {
+        List<Callable<FileResult>> tasks = new ArrayList<>();
+        for (SstableInfo file : left) {
+            if (range.reaches(file.smallestKey())) {
+                tasks.add(() -> new FileResult(file, read(file, range)));
+            }
+        }
+        Set<SstableInfo> done = new HashSet<>();
         pool.all(tasks, result -> {
             Failure failure = result.failure();
             if (failure != null) {
                 damages.add(failure);
                 whole = false;
             }
-            progress.read(result.file().fileSize());
+            if (failure != null || range.reaches(result.file().largestKey())) {
+                done.add(result.file());
+                progress.read(result.file().fileSize());
+            }
         });
+        left.removeAll(done);
         for (Memtable memtable : content.memtables()) {
-            read(memtable, sums, new EntryHash(hashKey));
+            read(memtable, range, new EntryHash(hashKey));
         }
-        sides.forEach(side -> sums.add(side.sums));
-        return whole;
+        sides.forEach(side -> side.sums.moveTo(sums));
     }
 
     private boolean mayHold(SstableInfo file) {
@@ -131,7 +208,7 @@ final class IndexComparison {
         return first == null || last == null || file.overlaps(first, last);
     }
 
-    private @Nullable Failure read(SstableInfo file) throws IOException {
+    private @Nullable Failure read(SstableInfo file, KeyRange range) throws IOException {
         ExpiryIndex expiries = content.version().expiries();
         ThreadSums polled = idle.poll();
         ThreadSums side = polled != null ? polled : newSide();
@@ -149,7 +226,7 @@ final class IndexComparison {
                                         + ", but the manifest says that the index contains only" + " those below "
                                         + content.end());
                     }
-                } else if (sequence >= begin && scope.covers(key)) {
+                } else if (sequence >= begin && scope.covers(key) && range.has(key)) {
                     side.hash.ofIndex(key, 0, key.length, sequence, page, offset, length);
                     side.sums.add(sequence, side.hash);
                     long expiresAt = IndexValue.expiresAt(page, offset, length);
@@ -238,16 +315,24 @@ final class IndexComparison {
                 throws IOException;
     }
 
-    private void read(Memtable memtable, EntrySums to, EntryHash hash) throws IOException {
+    private void read(Memtable memtable, KeyRange range, EntryHash hash) throws IOException {
         forEach(memtable, (table, cursor) -> {
             long sequence = cursor.sequence();
             if (sequence >= begin
                     && sequence < content.end()
                     && scope.covers(table, cursor.keyArray(), cursor.keyOffset(), cursor.keyLength())) {
                 byte[] key = table.indexKey(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength());
-                hash.ofIndex(
-                        key, 0, key.length, sequence, cursor.valueArray(), cursor.valueOffset(), cursor.valueLength());
-                to.add(sequence, hash);
+                if (range.has(key)) {
+                    hash.ofIndex(
+                            key,
+                            0,
+                            key.length,
+                            sequence,
+                            cursor.valueArray(),
+                            cursor.valueOffset(),
+                            cursor.valueLength());
+                    sums.add(sequence, hash);
+                }
             }
         });
     }

@@ -79,7 +79,8 @@ final class LedgerAudit implements ChainAudit.Findings {
         known = damage;
     }
 
-    void run(LedgerScanner walk, AuditPool pool) throws IOException {
+    /** @param pause comes between blocks; null for none */
+    void run(LedgerScanner walk, AuditPool pool, @Nullable Pause pause) throws IOException {
         checkEvidence();
         long batchBytesMax = Math.min(BATCH_BYTES_MAX, Runtime.getRuntime().maxMemory() / BATCHES_PER_HEAP);
         List<LedgerScanStep> batch = new ArrayList<>();
@@ -92,6 +93,10 @@ final class LedgerAudit implements ChainAudit.Findings {
                 throttle.read(batchBytes);
                 batch = new ArrayList<>();
                 batchBytes = 0;
+                if (pause != null && pause.isDue()) {
+                    pool.drain(this::take);
+                    pause.run();
+                }
             }
         }
         pool.submit(batch, this::take);

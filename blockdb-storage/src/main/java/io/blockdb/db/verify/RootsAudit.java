@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class RootsAudit {
     private final DamageCollector damages;
     private final Deque<RootClaim> claims = new ArrayDeque<>();
-    private final MerkleTree tree = new MerkleTree();
+    private final MerkleTree tree;
     private final @Nullable TreeAudit files;
     /** Failures that were reported because of a claim. They are wrong if the claim turns out to be forged. */
     private final IdentityHashMap<RootClaim, Failure> told = new IdentityHashMap<>();
@@ -39,13 +39,23 @@ final class RootsAudit {
 
     /**
      * @param files the files of the ledger tree, or null to skip them
-     * @param fromGenesis whether the first block will be block 0
+     * @param fromGenesis whether the verification has begun with block 0
+     * @param state says where it continues. The claims of fewer blocks were compared then, or are newer than its beginning
      */
-    RootsAudit(DamageCollector damages, List<RootClaim> claims, @Nullable TreeAudit files, boolean fromGenesis) {
+    RootsAudit(
+            DamageCollector damages,
+            List<RootClaim> claims,
+            @Nullable TreeAudit files,
+            boolean fromGenesis,
+            AuditState state) {
         this.damages = damages;
         this.files = files;
         this.known = fromGenesis;
-        claims.stream().sorted(Comparator.comparingLong(RootsAudit::size)).forEach(this.claims::add);
+        this.tree = files == null ? new MerkleTree() : files.continueAfter(state.point.blocks(), state.treeHashes);
+        claims.stream()
+                .filter(claim -> size(claim) >= tree.size())
+                .sorted(Comparator.comparingLong(RootsAudit::size))
+                .forEach(this.claims::add);
         checkRoot();
     }
 

@@ -7,15 +7,20 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.AllSystemTables;
 import io.blockdb.db.rules.SystemTable;
 import io.blockdb.db.rules.SystemTableHistory;
 import io.blockdb.db.rules.TableCatalog;
+import io.blockdb.io.SequenceSet;
+import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.StoredValue;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -30,13 +35,50 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time. Memory grows with the number of tables and keys.
  */
 final class RulesAudit {
+    /** These tables grow with the writes. No rule depends on their entries, except on those of open parts. */
+    private static final Set<TableName> NOT_REMEMBERED = Set.of(
+            SystemTables.ERASURES,
+            SystemTables.SWEEPS,
+            SystemTables.STATE,
+            SystemTables.TRANSACTIONS,
+            SystemTables.PARTS);
+
     private final DamageCollector damages;
+    private final AuditState state;
     private final SystemTableHistory history;
 
-    /** @param fromGenesis whether the first block will be block 0 */
-    RulesAudit(DamageCollector damages, boolean fromGenesis, ErasureCheck erasures) {
+    /** @param fromGenesis whether the verification has begun with block 0 */
+    RulesAudit(DamageCollector damages, boolean fromGenesis, ErasureCheck erasures, AuditState state) {
+        this.state = state;
         this.damages = damages;
         this.history = new SystemTableHistory(fromGenesis, erasures, erasures.retention);
+    }
+
+    /** Learns the rules at the point of the state, by reading the few entries that have made them. */
+    void restore(Ledger ledger) throws IOException {
+        LastBlockCache blocks = new LastBlockCache(ledger);
+        for (SequenceSet entries : List.of(state.ruleEntries, state.openParts)) {
+            for (long sequence = entries.next(0); sequence != SequenceSet.NONE; sequence = entries.next(sequence + 1)) {
+                LedgerBlock block = blocks.of(sequence);
+                int number = (int) (sequence - block.header().firstSequence());
+                EntryLeaf leaf = block.leaf(number);
+                // A credential may be half overwritten. Its rules need no value, because it can be erased.
+                byte[] value = leaf.saltLength() > 0
+                        ? null
+                        : blocks.value(block, number).value();
+                history.ledgerId = block.header().ledgerId();
+                // The entry was found to be right before. Without its neighbours it may not seem so.
+                Objects.requireNonNull(AllSystemTables.named(leaf.table())).check(leaf, value, sequence, history);
+            }
+        }
+        history.used.addAll(state.usedTables);
+    }
+
+    /** Puts the rest of what {@link #restore} needs into the state. */
+    void record() {
+        state.usedTables = history.used;
+        state.openParts = new SequenceSet();
+        history.openParts().forEach(state.openParts::add);
     }
 
     /** The tables after the last block. */
@@ -136,6 +178,9 @@ final class RulesAudit {
         SystemTable table = AllSystemTables.named(leaf.table());
         if (table == null) {
             return;
+        }
+        if (!NOT_REMEMBERED.contains(leaf.table())) {
+            state.ruleEntries.add(sequence(block, number));
         }
         String problem;
         try {

@@ -10,6 +10,7 @@ import io.blockdb.db.RootClaim;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
+import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
@@ -38,7 +39,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +74,7 @@ public final class Verifier {
     private final NanoClock clock;
 
     private ReadThrottle throttle = ReadThrottle.FREE;
-    private boolean inBackground;
+    private @Nullable ScrubRound round;
     private long bytesTotal;
     private long bytesDone;
     private @Nullable LedgerAudit auditing;
@@ -130,10 +133,13 @@ public final class Verifier {
         return new Verifier(directory, options, open.ledger(), live, indexes, scope, progress, clock);
     }
 
-    /** Makes the verification use one thread of low priority, with a speed limited by {@code slow}. */
-    Verifier inBackground(ReadThrottle slow) {
+    /**
+     * Makes the verification use one thread of low priority, with a speed limited by {@code slow}. The database must be open
+     * for writing, and the scope whole. A round that continues also checks the blocks that were added since it began.
+     */
+    Verifier inBackground(ReadThrottle slow, ScrubRound scrubbing) {
         throttle = slow;
-        inBackground = true;
+        round = scrubbing;
         return this;
     }
 
@@ -171,12 +177,13 @@ public final class Verifier {
         }
         // Read this first. The index contains everything that readers see, and the ledger reaches at least as far.
         long published = live == null ? 0 : live.entries();
+        AuditState saved = round == null ? null : round.saved();
         LiveSstables pinned = null;
         IndexComparison.IndexContent content = offline(manifest);
         if (live != null) {
-            IndexState state = pin(live.index());
-            pinned = state.tables();
-            content = live(state, published);
+            IndexState now = pin(live.index());
+            pinned = now.tables();
+            content = live(now, saved == null ? published : saved.ledgerSums.end());
         }
         List<RootClaim> remembered = files.remembered(options, id);
         List<RootClaim> claims = new ArrayList<>(remembered);
@@ -187,9 +194,10 @@ public final class Verifier {
                         : content.files().stream()
                                 .mapToLong(file -> file.fileSize())
                                 .sum());
-        byte[] hashKey = new byte[EntryHash.KEY_LENGTH];
-        environment.randomness().fill(hashKey);
         long entriesEnd = content.end();
+        AuditState state = saved != null ? saved : newState(manifest, entriesEnd, start);
+        bytesDone = state.bytesDone;
+        boolean inBackground = round != null;
         int threads = inBackground ? 1 : Runtime.getRuntime().availableProcessors();
         // The tree's record must not be newer than the end of what is read.
         try (TreeAudit treeFiles = id == null || !start.isGenesis()
@@ -198,14 +206,14 @@ public final class Verifier {
                 AuditPool pool = new AuditPool(
                         threads,
                         inBackground,
-                        () -> new BlockAudit(scope, new EntrySums(entriesEnd), new EntryHash(hashKey)))) {
+                        () -> new BlockAudit(scope, new EntrySums(entriesEnd), new EntryHash(state.hashKey)))) {
             follow();
             LedgerPoint end = ledger.head();
-            ErasureCheck erasures =
-                    new ErasureCheck(damages, ledger, scope, manifest == null ? 0 : manifest.erasuresDoneThrough());
-            RulesAudit rules = new RulesAudit(damages, start.isGenesis() && !scope.quick(), erasures);
-            RootsAudit roots = new RootsAudit(damages, claims, treeFiles, start.isGenesis());
-            LedgerAudit audit = auditLedger(pool, roots, start, end, recorded, manifest, rules, erasures);
+            ErasureCheck erasures = new ErasureCheck(damages, ledger, scope, state);
+            RulesAudit rules = new RulesAudit(damages, start.isGenesis() && !scope.quick(), erasures, state);
+            restore(rules);
+            RootsAudit roots = new RootsAudit(damages, claims, treeFiles, start.isGenesis(), state);
+            LedgerAudit audit = auditLedger(pool, roots, treeFiles, state, end, recorded, manifest, rules, erasures);
             boolean sound = start.isGenesis() && audit.soundEntries() == Long.MAX_VALUE && !isCut(audit);
             checkSignatures(roots, remembered, id, rules, sound);
             boolean direct = audit.isDirect();
@@ -224,7 +232,7 @@ public final class Verifier {
                             + " has no entries, so no entries were verified.");
                 }
                 files.checkBackups();
-                direct &= auditIndex(pool, content, hashKey, start, audit, rules);
+                direct &= auditIndex(pool, content, state, start, audit, rules);
             }
             progress.checked(bytesTotal, bytesTotal, audit.end().blocks());
             if (!direct) {
@@ -245,6 +253,22 @@ public final class Verifier {
             if (pinned != null) {
                 pinned.release();
             }
+        }
+    }
+
+    private AuditState newState(@Nullable IndexVersion manifest, long entriesEnd, LedgerPoint start) {
+        byte[] hashKey = new byte[EntryHash.KEY_LENGTH];
+        environment.randomness().fill(hashKey);
+        return new AuditState(hashKey, manifest == null ? 0 : manifest.erasuresDoneThrough(), entriesEnd, start);
+    }
+
+    private void restore(RulesAudit rules) throws IOException {
+        try {
+            rules.restore(ledger);
+        } catch (CorruptionException e) {
+            // A block was damaged after this round had checked it. A new round finds that.
+            Objects.requireNonNull(round).discard();
+            throw e;
         }
     }
 
@@ -323,14 +347,15 @@ public final class Verifier {
     private LedgerAudit auditLedger(
             AuditPool pool,
             RootsAudit tree,
-            LedgerPoint start,
+            @Nullable TreeAudit treeFiles,
+            AuditState state,
             @Nullable LedgerPoint end,
             @Nullable LedgerPoint recorded,
             @Nullable IndexVersion manifest,
             RulesAudit rules,
             ErasureCheck erasures)
             throws IOException {
-        LedgerAudit audit = new LedgerAudit(damages, tree, rules, erasures, start, this::ledgerRead, throttle);
+        LedgerAudit audit = new LedgerAudit(damages, tree, rules, erasures, state.point, this::ledgerRead, throttle);
         auditing = audit;
         if (recorded != null) {
             audit.expect("ledger/HEAD", recorded);
@@ -344,11 +369,22 @@ public final class Verifier {
             audit.locate(behind);
         }
         if (end != null || behind != null) {
-            try (LedgerScanner walk = scanner(start, end)) {
-                audit.run(walk, pool);
+            try (LedgerScanner walk = scanner(state.point, end)) {
+                Pause.Findings soFar = () -> {
+                    List<Failure> found = new ArrayList<>(
+                            erasures.failuresSoFar(Objects.requireNonNull(live).index()));
+                    Stream.concat(
+                                    Stream.ofNullable(treeFiles).flatMap(each -> each.differences().stream()),
+                                    walk.frameIndexDamage().stream())
+                            .forEach(damage -> found.add(new Failure(damage, -1, -1, null, null)));
+                    record(state, pool, audit, rules, treeFiles);
+                    return found;
+                };
+                audit.run(walk, pool, pause(state, soFar));
                 walk.frameIndexDamage().forEach(damage -> damages.add(damage, -1));
             }
         }
+        record(state, pool, audit, rules, treeFiles);
         LedgerPoint last = audit.end();
         if (audit.endsUnreadable()) {
             tree.missing();
@@ -364,6 +400,26 @@ public final class Verifier {
             damages.note(unfinished);
         }
         return audit;
+    }
+
+    /** Brings the state to the last block that was checked. No batch may be waiting. */
+    private static void record(
+            AuditState state, AuditPool pool, LedgerAudit audit, RulesAudit rules, @Nullable TreeAudit treeFiles) {
+        state.point = audit.end();
+        state.treeHashes = treeFiles == null ? List.of() : treeFiles.openHashes();
+        pool.moveSumsTo(state.ledgerSums);
+        rules.record();
+    }
+
+    /** Null unless this is a round in the background. */
+    private @Nullable Pause pause(AuditState state, Pause.Findings more) {
+        if (round == null) {
+            return null;
+        }
+        return new Pause(round, state, damages, () -> {
+            state.bytesDone = bytesDone;
+            return more.get();
+        });
     }
 
     /** A damaged ledger may continue after the end that it knows. */
@@ -407,26 +463,34 @@ public final class Verifier {
     private boolean auditIndex(
             AuditPool pool,
             IndexComparison.IndexContent content,
-            byte[] hashKey,
+            AuditState state,
             LedgerPoint start,
             LedgerAudit audit,
             RulesAudit rules)
             throws IOException {
         IndexComparison index = new IndexComparison(
-                tables, directory.root(), content, scope, hashKey, start.entries(), this::ledgerRead, throttle);
-        boolean whole = index.read(pool, damages);
-        EntrySums sums = pool.sums(content.end());
+                tables, directory.root(), content, scope, state, start.entries(), this::ledgerRead, throttle);
+        boolean whole = index.read(pool, damages, pause(state, List::of));
+        EntrySums sums = state.ledgerSums;
         List<Integer> differing = new ArrayList<>(sums.differing(index.sums()));
         long sound = Math.min(audit.soundEntries(), audit.end().entries());
         differing.removeIf(stretch -> Math.min(sums.begin(stretch + 1), content.end()) > sound);
         if (!whole) {
             damages.note("The index was not compared with the ledger, because a part of it cannot be read.");
         } else if (!differing.isEmpty()) {
+            Failure unnamed = new Failure(
+                    "index/", 0, -1, "index and ledger differ near sequence " + sums.begin(differing.get(0)));
+            if (round != null) {
+                round.found(List.of(unnamed)); // Naming the entries reads the index again.
+            }
             try {
-                new IndexDifferences(index, ledger, scope, new EntryHash(hashKey), damages).name(differing);
+                new IndexDifferences(index, ledger, scope, new EntryHash(state.hashKey), damages).name(differing);
             } catch (CorruptionException e) {
                 damages.note("The index differs from the ledger, and not all differences could be determined: "
                         + e.getMessage() + ".");
+            }
+            if (damages.isEmpty()) {
+                damages.add(unnamed);
             }
         } else if (sound < content.end()) {
             damages.note("The index was compared with the ledger only up to the damage.");

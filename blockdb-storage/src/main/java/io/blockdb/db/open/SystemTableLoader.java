@@ -47,20 +47,20 @@ final class SystemTableLoader {
 
     /**
      * Registers the erasures in the SSTables that the manifest does not record as carried out. The replay has already
-     * registered those after the SSTables.
+     * registered those after the SSTables. Files that have only older entries are not read.
      */
     static void loadErasures(LsmIndex index, IndexVersion version) throws IOException {
         LedgerPoint reached = version.reached();
         if (!index.isReadable()) {
             return;
         }
+        if (index.hasEntries(SystemTables.ERASURES)) {
+            index.erasures().known();
+        }
         if (reached == null || version.erasuresDoneThrough() >= reached.entries()) {
-            if (index.hasEntries(SystemTables.ERASURES)) {
-                index.erasures().known();
-            }
             return;
         }
-        try (EntryCursor cursor = index.cursor(SystemTables.ERASURES)) {
+        try (EntryCursor cursor = index.cursorSince(SystemTables.ERASURES, version.erasuresDoneThrough())) {
             for (boolean there = cursor.first(); there; there = cursor.next()) {
                 index.erasures()
                         .applied(

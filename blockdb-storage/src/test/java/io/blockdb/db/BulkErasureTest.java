@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import static io.blockdb.db.Ask.bytes;
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -28,6 +29,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -105,9 +108,7 @@ class BulkErasureTest {
     }
 
     private static void carryOut(BlockDb db, List<Commit> erasures) throws IOException {
-        LsmIndex index = db.engine().state().index();
-        index.erasures().endGathering();
-        index.wake();
+        db.engine().state().index().erasures().endGathering();
         for (Commit erasure : erasures) {
             db.awaitErased(erasure);
         }
@@ -285,6 +286,54 @@ class BulkErasureTest {
                             .limit(3)
                             .map(BulkErasureTest::isOfFieldIndex)
                             .toList());
+        }
+    }
+
+    @Test
+    void anErasureThatSomebodyAwaitsDoesNotWaitForAGroup() throws IOException {
+        MemoryFileSystem files = new MemoryFileSystem();
+        try (BlockDb db = open(files)) {
+            List<Visit> erased = fill(db, 1, 10).subList(0, 2);
+            List<Commit> erasures = record(db, erased);
+            await("the maintenance has seen them", Quiet::maintenanceRests);
+            assertEquals(2, db.engine().pendingErasures());
+            db.awaitErased(erasures.get(1));
+            assertEquals(0, countIn(files, Workload.ROOT, erased));
+        }
+    }
+
+    @Test
+    void anOpenFindsPendingErasuresWithoutReadingTheOldOnes() throws IOException {
+        MemoryFileSystem files = new MemoryFileSystem();
+        MemoryFileSystem crashed;
+        List<Visit> pending;
+        try (BlockDb db = BlockDb.open(Workload.ROOT, options(files).withMemtableSizeLimit(32 << 10))) {
+            db.createTable(VISITS, TablePolicy.VERSIONED, true);
+            for (int i = 0; i < 20; i++) {
+                carryOut(db, record(db, write(db, VISITS, 200)));
+            }
+            pending = write(db, VISITS, 1);
+            record(db, pending);
+            LsmIndex index = db.engine().state().index();
+            index.freeze(Objects.requireNonNull(db.engine().state().head()));
+            await("the flush", () -> index.state().frozen().isEmpty() && Quiet.maintenanceRests());
+            crashed = files.processCrashClone();
+        }
+        assertEquals(1, countIn(crashed, Workload.ROOT, pending));
+        long sstables = filesIn(crashed, INDEX).stream()
+                .filter(BulkErasureTest::isSstable)
+                .count();
+        Set<Path> opened = ConcurrentHashMap.newKeySet();
+        crashed.failWhen((operation, path, number) -> {
+            if (operation == MemoryFileSystem.Operation.OPEN_READ && isSstable(path)) {
+                opened.add(path);
+            }
+            return false;
+        });
+        try (BlockDb db = open(crashed)) {
+            assertTrue(opened.size() < sstables / 4, "the open read " + opened.size() + " of " + sstables + " files");
+            await("the erasure is carried out", () -> db.engine().pendingErasures() == 0);
+            assertEquals(0, countIn(crashed, Workload.ROOT, pending));
         }
     }
 

@@ -28,7 +28,7 @@ record Quiet(BlockDb db) {
     }
 
     /** Works only if no other database in this process is active. */
-    private static boolean maintenanceRests() {
+    static boolean maintenanceRests() {
         Thread[] threads = new Thread[Thread.activeCount() + 8];
         int count = Thread.enumerate(threads);
         for (int i = 0; i < count; i++) {

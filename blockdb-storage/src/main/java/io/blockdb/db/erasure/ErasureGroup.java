@@ -2,7 +2,6 @@ package io.blockdb.db.erasure;
 
 import io.blockdb.db.Commit;
 import io.blockdb.db.erasure.overwrite.ErasureQueue;
-import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.state.LedgerState;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -19,14 +18,14 @@ final class ErasureGroup implements AutoCloseable {
     /** The room that a full group leaves in its step, for its last batch and for the erasures of others. */
     private static final int SPARE = 1000;
 
-    private final LsmIndex index;
+    private final ErasureQueue queue;
     private final List<Commit> batches = new ArrayList<>();
     private long entries;
     private boolean open = true;
 
     ErasureGroup(LedgerState state) {
-        this.index = state.index();
-        index.erasures().beginGathering();
+        this.queue = state.index().erasures();
+        queue.beginGathering();
     }
 
     /** Adds a committed batch. Its entries that are no erasures do no harm. */
@@ -50,7 +49,7 @@ final class ErasureGroup implements AutoCloseable {
         close();
         for (Commit batch : batches) {
             for (int i = 0; i < batch.entries(); i++) {
-                index.erasures().await(batch.sequence() + i);
+                queue.await(batch.sequence() + i);
             }
         }
     }
@@ -60,8 +59,7 @@ final class ErasureGroup implements AutoCloseable {
     public void close() {
         if (open) {
             open = false;
-            index.erasures().endGathering();
-            index.wake();
+            queue.endGathering();
         }
     }
 }

@@ -179,6 +179,7 @@ public final class IndexMaintenance {
     public void start() {
         Duty.start("maintenance", shared, duties());
         index.onWork(flushing::wake);
+        index.erasures().onGathered(erasing::wake);
         ledger.tree().onRepairNeeded(mending::wake);
         flushing.wake();
     }

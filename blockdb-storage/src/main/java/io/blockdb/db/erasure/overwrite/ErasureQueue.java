@@ -93,6 +93,7 @@ public final class ErasureQueue {
 
     private final Lock overwriteLock = new ReentrantLock();
     private volatile Runnable onOverwrite = () -> {};
+    private volatile Runnable wakeExecutor = () -> {};
 
     /** Whoever holds it keeps values from being overwritten, and wakes the maintenance afterwards. */
     public Lock overwriteLock() {
@@ -104,6 +105,11 @@ public final class ErasureQueue {
         onOverwrite = listener;
     }
 
+    /** Sets what is called when erasures that were gathered should be carried out. It must not block. */
+    public void onGathered(Runnable wake) {
+        wakeExecutor = wake;
+    }
+
     /** Adds an entry of {@code _erasures}. */
     public synchronized void applied(long sequence, long erasedSequence) {
         any = true;
@@ -112,6 +118,11 @@ public final class ErasureQueue {
             pending.add(sequence);
         }
         if (erasedSequence >= 0 && unexplained.remove(erasedSequence)) {
+            // Such a value was never on this disk. Only the newest of these erasures stays pending, so that a step
+            // records them all.
+            if (explainedTo >= 0) {
+                pending.remove(explainedTo);
+            }
             explainedFrom = Math.min(explainedFrom, erasedSequence);
             explainedTo = Math.max(explainedTo, sequence);
         }
@@ -198,10 +209,11 @@ public final class ErasureQueue {
         gatherers++;
     }
 
-    /** Ends {@link #beginGathering}. The caller wakes the maintenance afterwards. */
+    /** Ends {@link #beginGathering}. */
     public synchronized void endGathering() {
         assert gatherers > 0;
         gatherers--;
+        wakeExecutor.run();
     }
 
     /** Whether the next step should wait for more erasures. */
@@ -331,6 +343,9 @@ public final class ErasureQueue {
                                         + ", but the value could not be overwritten yet; opening the database again"
                                         + " will retry: " + why.getMessage(),
                                 why);
+                    }
+                    if (isGathering()) {
+                        wakeExecutor.run();
                     }
                     waiters++;
                     try {

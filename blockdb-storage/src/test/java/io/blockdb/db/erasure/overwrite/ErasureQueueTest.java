@@ -1,6 +1,7 @@
 package io.blockdb.db.erasure.overwrite;
 
 import static io.blockdb.testing.Await.await;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -76,6 +77,18 @@ class ErasureQueueTest {
             }
         }
         return publications;
+    }
+
+    @Test
+    void aNewMemberDoesNotOverwriteWhatItNeverHad() {
+        ErasureQueue queue = new ErasureQueue();
+        queue.begins(() -> 100, (sequences, pause) -> {});
+        List.of(0L, 1L, 3L).forEach(queue::lacks);
+        for (long value = 0; value < 5; value++) {
+            queue.applied(10 + value, value);
+        }
+        // The values 2 and 4 have come. The step for 3 records the others.
+        assertArrayEquals(new long[] {12, 13, 14}, queue.due(10));
     }
 
     @Test

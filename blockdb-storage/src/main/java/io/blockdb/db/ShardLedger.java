@@ -75,7 +75,7 @@ public final class ShardLedger {
         this.state = state;
         this.views = views;
         this.writePath = writePath;
-        this.blocks = new LastBlockCache(state.ledger());
+        this.blocks = LastBlockCache.ofErased(state.ledger());
     }
 
     /** The shards that this ledger is one of, or null if it is no shard. */

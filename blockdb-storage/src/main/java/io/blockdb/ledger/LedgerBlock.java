@@ -455,7 +455,7 @@ public final class LedgerBlock {
     }
 
     /** The point after the block, in the same segment. */
-    LedgerPoint pointBehind() {
+    public LedgerPoint pointBehind() {
         return new LedgerPoint(
                 header.height() + 1,
                 header.firstSequence() + header.entryCount(),

@@ -311,7 +311,7 @@ final class SegmentReader {
      * bytes available.
      */
     private int copy(long offset, byte[] target) throws IOException {
-        int there = Math.min(target.length, load(offset, target.length > window.length ? 1 : target.length));
+        int there = Math.min(target.length, load(offset, 1));
         System.arraycopy(window, indexOf(offset), target, 0, there);
         if (there == target.length) {
             return there;

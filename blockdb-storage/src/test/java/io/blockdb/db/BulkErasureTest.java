@@ -14,10 +14,11 @@ import io.blockdb.db.find.SortField;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.index.FieldIndexUpdate;
 import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.index.TableScanner;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.Ledger;
-import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.ValueLocation;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
@@ -379,11 +380,12 @@ class BulkErasureTest {
 
     private List<Visit> addTo(FieldIndex index, BlockDb db, List<SortField> fields) throws IOException {
         List<Visit> visits = write(db, VISITS, 20);
-        LedgerBlock block =
-                db.engine().state().ledger().blockOfSequence(visits.get(0).sequence());
-        try (FieldIndexUpdate update = new FieldIndexUpdate(index, VISITS, fields, false, done -> {})) {
-            assertTrue(update.add(block));
-            update.finish(db.engine().pointAt(block.header().height() + 1));
+        LedgerState state = db.engine().state();
+        TableScanner.Part part = state.scanner().read(VISITS, visits.get(0).sequence(), state.head());
+        assertEquals(visits.size(), part.entries().size());
+        try (FieldIndexUpdate update = new FieldIndexUpdate(index, fields, false, done -> {})) {
+            assertTrue(update.add(part, state.erasedValues()));
+            update.finish(part.end());
         }
         return visits;
     }

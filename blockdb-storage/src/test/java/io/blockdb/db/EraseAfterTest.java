@@ -151,9 +151,9 @@ class EraseAfterTest {
     }
 
     @Test
-    void oldValuesGoInSmallStepsAndHeldOnesAfterTheirRelease() throws IOException {
+    void oldValuesGoInSmallBatchesAndHeldOnesAfterTheirRelease() throws IOException {
         put("held/", 3);
-        put("old/", 250);
+        put("old/", 600);
         db.createTable(TableName.of("other"), TablePolicy.VERSIONED, true);
         db.put(TableName.of("other"), bytes("k"), bytes("stays"));
         db.retention().eraseAfter(TABLE, MONTH, "");
@@ -163,7 +163,7 @@ class EraseAfterTest {
         assertIdle();
 
         pass(1);
-        assertEquals(250, db.retention().eraseDue());
+        assertEquals(600, db.retention().eraseDue());
         assertEquals(3, db.history(SWEEPS, bytes("t")).size());
         assertEquals(0, db.engine().pendingErasures());
         assertFalse(isErased("held/0") || isErased("young/0"));

@@ -9,6 +9,7 @@ import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.SortField;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.index.FieldIndexUpdate;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.testing.Sample;
@@ -84,8 +85,9 @@ class FieldStepTest {
             Ledger ledger = db.engine().state().ledger();
             try (FieldIndex index =
                     FieldIndex.open(root, options(files), db.engine().state().index(), ledger, false, false)) {
-                try (FieldIndexUpdate step = new FieldIndexUpdate(index, TABLE, fields, false, done -> {})) {
-                    assertTrue(step.add(ledger.blockOfSequence(batch.sequence())));
+                try (FieldIndexUpdate step = new FieldIndexUpdate(index, fields, false, done -> {})) {
+                    LedgerState state = db.engine().state();
+                    assertTrue(step.add(state.scanner().read(TABLE, 0, ledger.head()), state.erasedValues()));
                     assertTrue(files.exists(root.resolve("index/000001.sst")));
                     IndexKeys keys = new IndexKeys(fields, false, done -> {});
                     index.markErased(batch.sequence(), keys.of(Ask.bytes("k0"), batch.sequence(), VALUE));

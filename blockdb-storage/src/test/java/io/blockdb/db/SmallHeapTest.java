@@ -45,6 +45,12 @@ class SmallHeapTest {
     }
 
     @Test
+    @Tag("full")
+    void aThousandTenantsWithProofsIndexesAndRetentionFit() throws Exception {
+        assertEquals(List.of("found 300000 due", "valid true"), run(TenantsHeapTarget.class, 512));
+    }
+
+    @Test
     void millionsOfPendingErasuresFit() throws Exception {
         assertEquals(List.of("found 2000000 pending, and due [1, 3, 5]"), run(ErasureHeapTarget.class, 16));
     }

@@ -12,9 +12,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
@@ -107,6 +109,8 @@ public final class MemoryFileSystem implements FileSystem {
     /** How many bytes were read from open files. Maps do not count. */
     public final AtomicLong bytesRead = new AtomicLong();
 
+    private final Map<Thread, Long> segmentBytesRead = new HashMap<>();
+
     private volatile long cacheBytesMax = Long.MAX_VALUE;
 
     /** Creates a file system with only the root directory. */
@@ -150,6 +154,23 @@ public final class MemoryFileSystem implements FileSystem {
     /** Number of mutating operations so far. */
     public synchronized long mutations() {
         return faults.mutations();
+    }
+
+    synchronized void countRead(Path file, long bytes) {
+        bytesRead.addAndGet(bytes);
+        if (file.toString().endsWith(".seg")) {
+            segmentBytesRead.merge(Thread.currentThread(), bytes, Long::sum);
+        }
+    }
+
+    /** The part of {@link #bytesRead} that was read from segments of a ledger. */
+    public synchronized long segmentBytesRead() {
+        return segmentBytesRead.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** As {@link #segmentBytesRead}, by the calling thread alone. */
+    public synchronized long segmentBytesReadHere() {
+        return segmentBytesRead.getOrDefault(Thread.currentThread(), 0L);
     }
 
     /**

@@ -78,7 +78,7 @@ abstract class MemoryHandle {
                 requireOpen();
                 system.begin(MemoryFileSystem.Operation.READ, path);
                 int read = file.content().read(position, target, offset, length);
-                system.bytesRead.addAndGet(read);
+                system.countRead(path, read);
                 return read;
             }
         }

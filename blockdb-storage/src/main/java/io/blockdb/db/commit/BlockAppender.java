@@ -49,7 +49,7 @@ public final class BlockAppender {
         this.unique = unique;
         this.thinner = thinner;
         this.indexer = new BlockIndexer(index, ledger);
-        this.lastBlock = new LastBlockCache(ledger);
+        this.lastBlock = LastBlockCache.ofErased(ledger);
     }
 
     public LedgerState state() {

@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 
 /** Reads the retention rules and the holds that a view sees. */
 public final class RetentionReader {
@@ -63,6 +64,11 @@ public final class RetentionReader {
             }
         }
         return holds;
+    }
+
+    /** The holds that stand, by their tables. */
+    static Map<TableName, List<HoldsTable.Entry>> holdsByTable(ReadView view) throws IOException {
+        return activeHolds(view).values().stream().collect(Collectors.groupingBy(HoldsTable.Entry::table));
     }
 
     /** What protects the values of a table. */

@@ -2,8 +2,10 @@ package io.blockdb.db.erasure;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
+import io.blockdb.db.Commit;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.DutyStatus.State;
 import io.blockdb.db.KeyRange;
@@ -16,8 +18,8 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.ErasureProtection;
+import io.blockdb.db.rules.HoldsTable;
 import io.blockdb.db.rules.RetentionTable;
 import io.blockdb.db.rules.SweepsTable;
 import io.blockdb.db.state.BlockInfoCache;
@@ -32,6 +34,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,8 +46,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Erases the values that are older than the rule of their table allows. It only proposes: apply refuses a step if a hold
- * or another rule has come meanwhile. In a cluster the leader does it.
+ * Erases the values that are older than the rule of their table allows. It only proposes: apply refuses a batch if a hold
+ * or another rule has come meanwhile. In a cluster the leader does it. All tables that may have due values read the ledger in
+ * one scan ({@link Sweeps}), and their values are overwritten together.
  *
  * <p>Threading: any thread. Its duty starts when the ledger has the level for retention.
  */
@@ -53,8 +58,17 @@ public final class RetentionSweeper {
     /** Without the background erasure, a job that runs once a day is still in time. */
     private static final Duration OVERDUE_WHILE_OFF = Duration.ofDays(2);
 
-    /** How many steps a report reads in a database that is open read-only. It may be the only report. */
-    private static final int READ_ONLY_STEPS_MAX = 100;
+    /**
+     * What this many rounds of {@link Sweeps#read} have found is committed before the next ones. Apply looks up each value's
+     * entry, table by table, and its cache still holds that much of the ledger.
+     */
+    private static final int COMMITTED_ROUNDS = 4;
+
+    /** After this many rounds, the work goes on in a new view. */
+    private static final int ROUNDS_MAX = 256;
+
+    /** A report must be quick, except in a database that is open read-only. There it may be the only one. */
+    private static final int REPORT_ROUNDS_MAX = 2;
 
     /** A table rests for a hundredth of its period, up to this. In a cluster, each erasure purges the Raft log. */
     private static final Duration REST_MAX = Duration.ofMinutes(1);
@@ -65,28 +79,47 @@ public final class RetentionSweeper {
     /** Less than members and clients wait for an answer. */
     private static final Duration COUNT_TIME_MAX = Duration.ofSeconds(15);
 
-    /** How often {@link #eraseDue} finds a step again that others have overtaken. */
+    /** How often {@link #eraseDue} finds a batch again that others have overtaken. */
     private static final int ATTEMPTS_MAX = 100;
 
-    /** Commits the erasures of some values and their progress as one batch, and waits until the bytes are overwritten. */
+    /** Commits the erasures of some values and their progress as one batch. */
     @FunctionalInterface
     public interface Recorder {
-        void erase(List<Long> sequences, String reason, Operation.Sweep progress) throws IOException;
+        Commit erase(List<Long> sequences, String reason, Operation.Sweep progress) throws IOException;
     }
 
     /** A rule that erases, with the sequence of its entry. */
-    private record Task(TableName table, Duration period, long rule) {}
+    private record Task(TableName table, RetentionRule rule, long sequence) {
+        Duration period() {
+            return rule.eraseAfter();
+        }
+    }
+
+    /** The rules that erase, after a number of entries. */
+    private record Tasks(long entries, List<Task> all) {}
+
+    /**
+     * The result of erasing in one view.
+     *
+     * @param done the tasks that have nothing more to erase in it
+     * @param refusal the last one of a batch that somebody else has overtaken, or null
+     */
+    private record Erased(
+            long values,
+            List<Task> done,
+            Sweeps sweeps,
+            @Nullable RefusedException refusal) {}
 
     private final LedgerState state;
     private final ReadViewFactory views;
     private final Environment.Clock clock;
     private final Recorder recorder;
     private final SpaceReclaimer reclaimer;
-    private final LastBlockCache blocks;
     private final ClockJumpDetector leap;
-    private final Map<TableName, SweepsTable.Progress> progress = new ConcurrentHashMap<>();
+    private final Map<TableName, TableSweep.Position> positions = new ConcurrentHashMap<>();
     private final Duty duty;
-    private final int reportStepsMax;
+    private final int reportRoundsMax;
+    private volatile @Nullable Tasks listed;
 
     /** The monotonic time at which each task was done. Only for {@link #round}. */
     private final Map<Task, Long> doneAt = new HashMap<>();
@@ -106,14 +139,13 @@ public final class RetentionSweeper {
         this.views = views;
         this.clock = options.environment().clock();
         this.recorder = recorder;
-        this.blocks = new LastBlockCache(state.ledger());
         this.leap = new ClockJumpDetector(clock, views, infos);
-        this.reportStepsMax = options.readOnly() ? READ_ONLY_STEPS_MAX : 1;
+        this.reportRoundsMax = options.readOnly() ? ROUNDS_MAX : REPORT_ROUNDS_MAX;
         this.duty = state.duties()
                 .add(new Duty("retention", "erasing old values", this::round)
                         .every(Duration.ofSeconds(1))
                         .overdueAfter(Duration.ofHours(1))
-                        .behind("seconds", () -> overdueSeconds(reportStepsMax))
+                        .behind("seconds", () -> overdueSeconds(reportRoundsMax))
                         .check(State.OVERDUE, this::neglect)
                         .check(State.PAUSED, this::postponement));
     }
@@ -131,40 +163,104 @@ public final class RetentionSweeper {
         }
     }
 
-    /** Takes one step in each table that does not rest. */
+    /** Erases a part of what is due in the tables that do not rest. */
     private StepResult round() throws IOException {
         if (!Objects.requireNonNull(replication).leads()) {
             return StepResult.STANDBY;
         }
         ReadView view = views.now();
         List<Task> tasks = tasks(view);
-        doneAt.keySet().retainAll(tasks);
+        doneAt.keySet().retainAll(new HashSet<>(tasks));
         String doubt = clock.doubt();
         if (doubt != null && !tasks.isEmpty()) {
             return StepResult.paused(doubt);
         }
         if (!tasks.isEmpty() && leap.isRecent(view.timeMicros())) {
-            long overdue = overdueSeconds(1);
+            long overdue = overdueSeconds(REPORT_ROUNDS_MAX);
             return overdue <= 0
                     ? StepResult.moreIf(overdue < 0)
                     : StepResult.paused("the clock is, or has just been, more than a week ahead of the block before."
                             + " If the clock is right, erasing goes on within a day, or at once with 'erase --due'");
         }
-        boolean more = false;
+        Erased erased = erase(view, tasks.stream().filter(task -> !rests(task)).toList());
+        if (erased.refusal != null) {
+            LOG.debug("the values of a refused batch are found again", erased.refusal);
+        }
+        erased.done.forEach(task -> doneAt.put(task, clock.nanos()));
+        return StepResult.moreIf(erased.sweeps.moreOrThrow());
+    }
+
+    private boolean rests(Task task) {
+        Long done = doneAt.get(task);
+        Duration rest = Collections.min(List.of(task.period().dividedBy(100), REST_MAX));
+        return done != null && clock.nanos() - done < rest.toNanos();
+    }
+
+    /** Begins a sweep for each of some tasks that may have due values. */
+    private Map<Task, TableSweep> begin(ReadView view, List<Task> tasks, boolean stopsAtDue) throws IOException {
+        Map<Task, TableSweep> sweeps = new LinkedHashMap<>();
+        Map<TableName, List<HoldsTable.Entry>> holds = null;
         for (Task task : tasks) {
-            try {
-                more |= advance(view, task);
-            } catch (RefusedException overtaken) {
-                LOG.debug("a step in table '{}' is found again", task.table(), overtaken);
+            TableSweep.Position known = positions.get(task.table);
+            if (known == null || !known.isQuiet(view, task.table, task.period())) {
+                holds = holds != null ? holds : RetentionReader.holdsByTable(view);
+                ErasureProtection protection =
+                        new ErasureProtection(task.table, task.rule, holds.getOrDefault(task.table, List.of()));
+                sweeps.put(task, new TableSweep(view, protection, task.period(), known, stopsAtDue));
             }
         }
-        return StepResult.moreIf(more);
+        return sweeps;
+    }
+
+    /**
+     * Erases due values of some tasks, at most about as many as one step overwrites, and waits for that step. Two threads may
+     * do that at once. Then a batch of one is refused, and each progress that they leave is true.
+     */
+    private Erased erase(ReadView view, List<Task> tasks) throws IOException {
+        Map<Task, TableSweep> accepted = begin(view, tasks, false);
+        Sweeps sweeps = new Sweeps(view, accepted.values());
+        if (accepted.isEmpty()) {
+            return new Erased(0, List.of(), sweeps, null);
+        }
+        long values = 0;
+        RefusedException refusal = null;
+        try (ErasureGroup group = new ErasureGroup(state)) {
+            for (int round = 0; round < ROUNDS_MAX && sweeps.hasMore() && !group.isFull(); round += COMMITTED_ROUNDS) {
+                sweeps.read(COMMITTED_ROUNDS);
+                for (Task task : List.copyOf(accepted.keySet())) {
+                    TableSweep sweep = Objects.requireNonNull(accepted.get(task));
+                    try {
+                        for (TableSweep.Batch batch : sweep.takeBatches()) {
+                            group.add(record(task, batch));
+                            values += batch.sequences().size();
+                        }
+                        positions.put(task.table, sweep.position());
+                    } catch (RefusedException overtaken) {
+                        refusal = overtaken;
+                        sweeps.end(sweep);
+                        accepted.remove(task);
+                    }
+                }
+                duty.progress();
+            }
+            group.await();
+        }
+        accepted.values().removeIf(sweep -> !sweep.isDone());
+        return new Erased(values, List.copyOf(accepted.keySet()), sweeps, refusal);
+    }
+
+    private Commit record(Task task, TableSweep.Batch batch) throws IOException {
+        SweepsTable.Progress reached = batch.progress();
+        return recorder.erase(
+                batch.sequences(),
+                "the table erases its values after " + RetentionRule.text(task.period()),
+                new Operation.Sweep(task.table, task.sequence, reached.next(), reached.held(), reached.seen()));
     }
 
     /** Says so if the background erasure is off, and nobody erases in its place; else null. */
     private @Nullable String neglect() {
         try {
-            long overdue = replication == null ? overdueSeconds(1) : 0;
+            long overdue = replication == null ? overdueSeconds(REPORT_ROUNDS_MAX) : 0;
             return overdue <= OVERDUE_WHILE_OFF.toSeconds()
                     ? null
                     : "a value has been due for " + TimeUnit.SECONDS.toDays(overdue) + " days, and this process does"
@@ -197,56 +293,41 @@ public final class RetentionSweeper {
 
     /**
      * How long the oldest value that may be erased has been due, rounded up; 0 if none is. Returns -1 if it needs more
-     * steps in a table to know that. The next call goes on from there.
+     * rounds to know that. The next call goes on from there.
      */
-    private long overdueSeconds(int stepsMax) throws IOException {
+    private long overdueSeconds(int roundsMax) throws IOException {
         if (state.level() < RetentionTable.LEVEL) {
             return 0;
         }
         ReadView view = views.now();
+        Map<Task, TableSweep> begun = begin(view, tasks(view), true);
+        Sweeps sweeps = new Sweeps(view, begun.values());
+        sweeps.read(roundsMax);
         long longest = 0;
-        boolean known = true;
-        for (Task task : tasks(view)) {
-            long overdue = -1;
-            for (int i = 0; i < stepsMax && overdue < 0; i++) {
-                overdue = overdueSeconds(view, task);
+        for (Map.Entry<Task, TableSweep> each : begun.entrySet()) {
+            TableSweep sweep = each.getValue();
+            positions.put(each.getKey().table, sweep.position());
+            if (sweep.isAtDue()) {
+                long dueAt = ErasureProtection.reaches(
+                        sweep.position().time(), each.getKey().period());
+                longest = Math.max(longest, TimeUnit.MICROSECONDS.toSeconds(view.timeMicros() - dueAt) + 1);
             }
-            longest = Math.max(longest, overdue);
-            known &= overdue >= 0;
         }
-        return known || longest > 0 ? longest : -1;
-    }
-
-    private long overdueSeconds(ReadView view, Task task) throws IOException {
-        SweepStep step = SweepStep.find(state, blocks, view, task.table(), progress.get(task.table()), 1);
-        SweepsTable.Progress reached = step.progress();
-        if (step.due().isEmpty()) {
-            progress.put(task.table(), reached);
-            return step.last() ? 0 : -1;
-        }
-        long oldest = step.due().get(0);
-        progress.put(task.table(), new SweepsTable.Progress(oldest, reached.held(), reached.seen()));
-        long dueAt = ErasureProtection.reaches(blocks.of(oldest).header().timestamp(), task.period());
-        return TimeUnit.MICROSECONDS.toSeconds(view.timeMicros() - dueAt) + 1;
-    }
-
-    private boolean advance(ReadView view, Task task) throws IOException {
-        Long done = doneAt.get(task);
-        Duration rest = Collections.min(List.of(task.period().dividedBy(100), REST_MAX));
-        if (done != null && clock.nanos() - done < rest.toNanos()) {
-            return false;
-        }
-        boolean last = step(view, task).last();
-        if (last) {
-            doneAt.put(task, clock.nanos());
-        }
-        return !last;
+        return sweeps.moreOrThrow() && longest == 0 ? -1 : longest;
     }
 
     /** As {@code Retention.countDue}. */
     public DueCount countDue(ReadView view, TableName table, Duration period) throws IOException {
+        if (period.isZero()) {
+            return new DueCount(0, true);
+        }
         long begin = clock.nanos();
-        return SweepStep.count(state, view, table, period, () -> clock.nanos() - begin < COUNT_TIME_MAX.toNanos());
+        LedgerPoint goal = state.scanner().pointWith(view.entries());
+        TableSweep sweep = new TableSweep(view, RetentionReader.protection(view, table), period, null, false);
+        while (sweep.step(goal) && clock.nanos() - begin < COUNT_TIME_MAX.toNanos()) {
+            List<TableSweep.Batch> unused = sweep.takeBatches(); // Only their number is needed.
+        }
+        return new DueCount(sweep.found(), sweep.isDone());
     }
 
     /** As {@code Retention.eraseDue}. */
@@ -259,51 +340,37 @@ public final class RetentionSweeper {
         long erased = 0;
         int refusals = 0;
         for (boolean more = true; more; ) {
-            more = false;
             ReadView view = views.now();
-            for (Task task : tasks(view)) {
-                try {
-                    SweepStep step = step(view, task);
-                    erased += step.due().size();
-                    more |= !step.last();
-                    refusals = step.due().isEmpty() ? refusals : 0;
-                } catch (RefusedException overtaken) {
-                    if (++refusals == ATTEMPTS_MAX) {
-                        throw overtaken;
-                    }
-                    more = true;
-                }
+            Erased result = erase(view, tasks(view));
+            erased += result.values;
+            refusals = result.values > 0 ? 0 : refusals;
+            if (result.refusal != null && ++refusals == ATTEMPTS_MAX) {
+                throw result.refusal;
             }
+            more = result.sweeps.moreOrThrow() || result.refusal != null;
         }
         reclaimer.round(true);
         return erased;
     }
 
-    private static List<Task> tasks(ReadView view) throws IOException {
+    /** The rules that erase. They are read again only after one has changed. */
+    private List<Task> tasks(ReadView view) throws IOException {
+        Tasks known = listed;
+        if (known != null
+                && known.entries <= view.entries()
+                && state.scanner().next(SystemTables.RETENTION, known.entries) >= view.entries()) {
+            return known.all;
+        }
         List<Task> tasks = new ArrayList<>();
         try (KeyCursor rules = view.cursor(SystemTables.RETENTION, KeyRange.all())) {
             while (rules.next()) {
-                Duration period = RetentionTable.parse(rules.value()).eraseAfter();
-                if (!period.isZero()) {
-                    tasks.add(new Task(TableName.of(new String(rules.key(), UTF_8)), period, rules.sequence()));
+                RetentionRule rule = RetentionTable.parse(rules.value());
+                if (!rule.eraseAfter().isZero()) {
+                    tasks.add(new Task(TableName.of(new String(rules.key(), UTF_8)), rule, rules.sequence()));
                 }
             }
         }
+        listed = new Tasks(view.entries(), tasks);
         return tasks;
-    }
-
-    /** Two threads may take a step at once. Then one is refused, and each progress that they leave is true. */
-    private SweepStep step(ReadView view, Task task) throws IOException {
-        SweepStep step =
-                SweepStep.find(state, blocks, view, task.table(), progress.get(task.table()), SweepStep.ERASURES_MAX);
-        SweepsTable.Progress reached = step.progress();
-        if (!step.due().isEmpty()) {
-            recorder.erase(
-                    step.due(),
-                    "the table erases its values after " + RetentionRule.text(task.period()),
-                    new Operation.Sweep(task.table(), task.rule(), reached.next(), reached.held(), reached.seen()));
-        }
-        progress.put(task.table(), reached);
-        return step;
     }
 }

@@ -39,9 +39,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one {@link FieldIndexUpdate} at a time adds entries; everything else from any thread.
  */
 public final class FieldIndex implements AutoCloseable {
-    /** An unfinished index records after this many entries how far it has come. */
-    private static final long ENTRIES_BETWEEN_RECORDS = 1_000_000;
-
     /** An index gets no memtable larger than this. */
     private static final long MEMTABLE_MAX = 16 << 20;
 
@@ -112,6 +109,7 @@ public final class FieldIndex implements AutoCloseable {
                 new SstableCache(fileSystem, root, keys.pages().forAnotherDatabase(), options.openSstablesMax()),
                 null,
                 version,
+                null,
                 obsolete::delete);
         // A compaction keeps a hash of each key of the file that it writes, and these keys are short.
         CompactionOptions compaction = new CompactionOptions(
@@ -362,9 +360,6 @@ public final class FieldIndex implements AutoCloseable {
                 flush(oldest);
                 return true;
             }
-            if (reached.entries() - recordedEntries() > ENTRIES_BETWEEN_RECORDS && recordReached()) {
-                return true;
-            }
             Compaction compaction = picker.pick(version);
             // The outputs would have the erased values, and no mark.
             for (SstableInfo file; compaction != null && (file = erased.firstMarked(compaction.inputs())) != null; ) {
@@ -381,20 +376,6 @@ public final class FieldIndex implements AutoCloseable {
     private long recordedEntries() {
         LedgerPoint recorded = version.reached();
         return recorded == null ? 0 : recorded.entries();
-    }
-
-    /** Records how far the index has come, if it has no entries in memory. Returns whether it did. */
-    @GuardedBy("files")
-    private boolean recordReached() throws IOException {
-        LedgerPoint end = reached; // Read first: an entry that is added now is behind it.
-        IndexState state = index.state();
-        boolean possible =
-                state.frozen().isEmpty() && state.active().entryCount() == 0 && end.entries() > recordedEntries();
-        if (possible) {
-            ledger.sync();
-            commit(version.afterFlush(List.of(), ledger.ledgerId(), end), null);
-        }
-        return possible;
     }
 
     @GuardedBy("files")
@@ -517,7 +498,10 @@ public final class FieldIndex implements AutoCloseable {
             if (!readOnly) {
                 index.freeze(reached);
                 flushFull();
-                boolean unused = recordReached();
+                if (reached.entries() > recordedEntries()) {
+                    ledger.sync();
+                    commit(version.afterFlush(List.of(), ledger.ledgerId(), reached), null);
+                }
             }
         } finally {
             files.unlock();

@@ -1,11 +1,9 @@
 package io.blockdb.db.index;
 
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.base.TableName;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.SortField;
-import io.blockdb.ledger.LedgerBlock;
-import io.blockdb.ledger.StoredValue;
+import io.blockdb.ledger.ErasedValues;
 import io.blockdb.proof.EntryLeaf;
 import java.io.Closeable;
 import java.io.IOException;
@@ -31,12 +29,14 @@ public final class FieldIndexUpdate implements Closeable {
     /** Others get their turn after this many bytes of the ledger, or when the third buffer is nearly full. */
     private static final long LEDGER_BYTES_MAX = 32 << 20;
 
+    /** Reading so much of the ledger is about as much work as adding one entry. */
+    private static final long LEDGER_BYTES_PER_WORK = 1 << 10;
+
     /** Not the common pool: the program's writers may fill that, and they wait for unique indexes. */
     private static final Executor THREADS = task -> new Thread(task, "blockdb-find-part").start();
 
     private final FieldIndex index;
     private final FieldIndexMemory memory;
-    private final TableName table;
     private final boolean unique;
     private final IndexKeys keys;
     private final IntConsumer work;
@@ -49,41 +49,38 @@ public final class FieldIndexUpdate implements Closeable {
     private CompletableFuture<Void> writing = CompletableFuture.allOf();
 
     /** @param work counts the work, in entries of an index; an exception that it throws ends the step */
-    public FieldIndexUpdate(
-            FieldIndex index, TableName table, List<SortField> fields, boolean unique, IntConsumer work) {
+    public FieldIndexUpdate(FieldIndex index, List<SortField> fields, boolean unique, IntConsumer work) {
         this.index = index;
         this.memory = index.memory();
-        this.table = table;
         this.unique = unique;
         this.keys = new IndexKeys(fields, unique, work);
         this.work = work;
     }
 
-    /** Reads the next block. Returns false if the index is being closed, or if a reader has no more memory. */
-    public boolean add(LedgerBlock block) throws IOException {
-        ledgerBytes += block.frameLength();
-        work.accept(1 + block.entryCount() / 8);
-        long first = block.header().firstSequence();
-        for (int i = (int) Math.max(0, index.inserted() - first); i < block.entryCount(); i++) {
-            EntryLeaf leaf = block.leaf(i);
-            if (leaf.kind() == EntryLeaf.KIND_PUT && leaf.isOf(table)) {
+    /** Adds the next entries of the table. Returns false if the index is being closed, or if a reader has no more memory. */
+    public boolean add(TableScanner.Part part, ErasedValues erased) throws IOException {
+        ledgerBytes += part.bytes();
+        work.accept(1 + (int) (part.bytes() / LEDGER_BYTES_PER_WORK));
+        for (TableEntry entry : part.entries()) {
+            EntryLeaf leaf = entry.leaf();
+            if (leaf.kind() == EntryLeaf.KIND_PUT && entry.sequence() >= index.inserted()) {
                 if (!index.takesMore()) {
                     return false;
                 }
-                add(leaf, first + i, block.value(i));
+                byte[] value = entry.value(erased);
+                if (value != null) {
+                    add(leaf, entry.sequence(), value);
+                }
             }
         }
         return true;
     }
 
-    private void add(EntryLeaf leaf, long sequence, StoredValue value) throws IOException {
-        if (value.isErased()) {
-            return;
-        }
+    private void add(EntryLeaf leaf, long sequence, byte[] value) throws IOException {
         if (leaf.saltLength() > 0) {
             index.getsErasable();
         }
-        List<IndexKeys.Pair> pairs = keys.of(leaf.key(), sequence, value.value());
+        List<IndexKeys.Pair> pairs = keys.of(leaf.key(), sequence, value);
         for (int i = 0; i < pairs.size(); i++) {
             FieldEntry entry = new FieldEntry(pairs.get(i), sequence);
             buffer.add(entry);
@@ -134,12 +131,12 @@ public final class FieldIndexUpdate implements Closeable {
         }
     }
 
-    /** Whether the step should end with the last block. */
+    /** Whether the step should end with the last part. */
     public boolean isLong() {
         return ledgerBytes > LEDGER_BYTES_MAX || writtenBytes + bufferBytes > memory.bufferBytes() * 11 / 4;
     }
 
-    /** Makes the entries a part of the index, which then reaches the end of the last block. */
+    /** Makes the entries a part of the index, which then reaches the end of the last part. */
     public void finish(LedgerPoint end) throws IOException {
         if (index.isReadOnly() || !large || (writtenBytes == 0 && bufferBytes <= memory.share())) {
             if (index.mustFlush()) {

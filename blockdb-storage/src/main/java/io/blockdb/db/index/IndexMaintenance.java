@@ -509,6 +509,7 @@ public final class IndexMaintenance {
         ExpiryIndex expiries = known == null ? new ExpiryIndex() : known.copy();
         SstableSummary summary = write(frozen, number, expiries);
         ledger.sync();
+        index.tableSpans().save(ledger, frozen.reached());
         IndexVersion flushed =
                 version.afterFlush(List.of(CompactionJob.info(summary, 0)), ledger.ledgerId(), frozen.reached());
         // The next open then need not search the flushed entries for pending erasures.

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.Lock;
@@ -80,6 +81,9 @@ public final class LsmIndex implements AutoCloseable {
     private final ErasureQueue erasures = new ErasureQueue();
     private final DeadRanges deadRanges = new DeadRanges();
 
+    /** Null in an index of fields, whose entries are not those of the ledger. */
+    private final @Nullable TableSpansFile tableSpans;
+
     private volatile long newestDeclaration = -1;
 
     /** Used by the committer only. */
@@ -94,7 +98,9 @@ public final class LsmIndex implements AutoCloseable {
             SstableCache cache,
             @Nullable MemtableMemory memory,
             IndexVersion version,
+            @Nullable TableSpansFile tableSpans,
             LongConsumer deleteFile) {
+        this.tableSpans = tableSpans;
         this.options = options;
         this.memory = memory == null ? null : memory.use();
         this.fields = memory != null
@@ -138,6 +144,11 @@ public final class LsmIndex implements AutoCloseable {
         return newestDeclaration;
     }
 
+    /** Where in the ledger the entries of each table are. */
+    TableSpansFile tableSpans() {
+        return Objects.requireNonNull(tableSpans);
+    }
+
     /** Ranges in which every key is deleted or expired. */
     public DeadRanges deadRanges() {
         return deadRanges;
@@ -169,6 +180,9 @@ public final class LsmIndex implements AutoCloseable {
         value.clear();
         IndexValue.encode(value, kind, expiresAt, entryValue, place);
         state.active().insert(table, key, keyOffset, keyLength, sequence, value.array(), 0, value.size());
+        if (tableSpans != null) {
+            tableSpans.growing().add(table, sequence);
+        }
         if (expiresAt != 0) {
             state.expiries().add(table, sequence, expiresAt);
         }

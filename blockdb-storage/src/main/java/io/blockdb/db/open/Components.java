@@ -165,13 +165,7 @@ public final class Components implements Closeable {
 
     /** Makes what erases old values, and starts it if the options say so. */
     public RetentionSweeper startSweeper(SweepWriter writer) {
-        RetentionSweeper sweeper = new RetentionSweeper(
-                state,
-                views,
-                blocks,
-                options,
-                reclaimer,
-                (due, reason, progress) -> erasures.await(writer.write(due, reason, progress)));
+        RetentionSweeper sweeper = new RetentionSweeper(state, views, blocks, options, reclaimer, writer::write);
         if (replication != null && options.backgroundErasure() && !options.readOnly()) {
             sweeper.start(replication);
         }

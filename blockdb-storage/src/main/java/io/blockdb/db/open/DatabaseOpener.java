@@ -12,6 +12,7 @@ import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.index.SharedResources;
 import io.blockdb.db.index.StoredIndex;
+import io.blockdb.db.index.TableSpansFile;
 import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.db.signing.AnchorEvidence;
 import io.blockdb.db.state.LedgerState;
@@ -251,7 +252,9 @@ public final class DatabaseOpener {
         // A reader keeps all SSTables open anyway.
         int openMax = options.readOnly() ? Integer.MAX_VALUE : options.openSstablesMax();
         SstableCache cache = new SstableCache(fileSystem, directory.root(), pages, openMax);
-        return new LsmIndex(options, cache, shared == null ? null : shared.memtables(), version, this::deleteFile);
+        TableSpansFile spans = new TableSpansFile(fileSystem, directory.index(), version.reached());
+        return new LsmIndex(
+                options, cache, shared == null ? null : shared.memtables(), version, spans, this::deleteFile);
     }
 
     private void deleteFile(long number) {

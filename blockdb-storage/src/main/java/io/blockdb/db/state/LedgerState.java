@@ -11,6 +11,7 @@ import io.blockdb.db.duty.Duties;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.index.OpenLedger;
+import io.blockdb.db.index.TableScanner;
 import io.blockdb.db.rules.OpenParts;
 import io.blockdb.db.rules.ScannedErasures;
 import io.blockdb.db.rules.TableCatalog;
@@ -35,6 +36,7 @@ public final class LedgerState implements OpenLedger {
     private final Ledger ledger;
     private final LsmIndex index;
     private final TableCatalog catalog;
+    private final TableScanner scanner;
     private final OpenParts openParts;
     private final boolean readOnly;
     private final Timings timings;
@@ -93,6 +95,7 @@ public final class LedgerState implements OpenLedger {
         this.index = index;
         this.commitLock = index.commitLock();
         this.catalog = catalog;
+        this.scanner = new TableScanner(ledger, index, readOnly);
         this.openParts = new OpenParts(index, ledger);
         this.level = level;
         this.ledgerId = ledgerId;
@@ -113,6 +116,11 @@ public final class LedgerState implements OpenLedger {
     @Override
     public LsmIndex index() {
         return index;
+    }
+
+    /** Reads the entries of single tables in the order of the ledger. */
+    public TableScanner scanner() {
+        return scanner;
     }
 
     public OpenParts openParts() {

@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
 final class StateRootChecker {
     private static final Logger LOG = LoggerFactory.getLogger(StateRootChecker.class);
 
+    /** For {@link #waitingBlocks}: more than any ledger has. */
+    static final long NONE = Long.MAX_VALUE;
+
     /** This many roots can still be confirmed for other members. Who is further behind checks only the newest. */
     private static final int RECENT_MAX = 64;
 
@@ -40,6 +43,8 @@ final class StateRootChecker {
 
     /** Sequence of the last entry in {@code _state} that was considered, or -1. */
     private long seen = -1;
+
+    private long waitingBlocks = NONE;
 
     private volatile @Nullable String problem;
 
@@ -77,8 +82,13 @@ final class StateRootChecker {
         return StateTable.parse(entry == null ? null : entry.value());
     }
 
-    /** Checks the roots up to an entry of this table, and returns whether there were new ones. */
-    boolean follow(Revision last) throws IOException {
+    /**
+     * Checks the roots up to an entry of this table, and returns whether there were new ones.
+     *
+     * @param blocks it stops before a root of more blocks
+     */
+    boolean follow(Revision last, long blocks) throws IOException {
+        waitingBlocks = NONE;
         if (last.sequence() <= seen) {
             return false;
         }
@@ -93,6 +103,9 @@ final class StateRootChecker {
             StateRoot root = parse(entry).root();
             if (root == null) {
                 clear();
+            } else if (root.blocks() > blocks) {
+                waitingBlocks = root.blocks();
+                break;
             } else {
                 check(entry.sequence(), root);
                 any = true;
@@ -124,6 +137,11 @@ final class StateRootChecker {
         if (recent.size() > RECENT_MAX) {
             recent.pollFirstEntry();
         }
+    }
+
+    /** The blocks of the root before which {@link #follow} has stopped, or {@link #NONE}. */
+    long waitingBlocks() {
+        return waitingBlocks;
     }
 
     /** The sequence of the newest true root, or -1. */
@@ -167,6 +185,7 @@ final class StateRootChecker {
         newest = null;
         recent.clear();
         seen = -1;
+        waitingBlocks = NONE;
         problem = null;
     }
 }

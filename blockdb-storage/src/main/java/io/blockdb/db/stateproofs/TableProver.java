@@ -1,5 +1,6 @@
 package io.blockdb.db.stateproofs;
 
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.CheckpointPendingException;
@@ -8,6 +9,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Revision;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.TableScanner;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.signing.SigningService;
@@ -26,6 +28,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,6 +75,18 @@ final class TableProver {
 
     /** Whether a request was sent away because the runs were far behind. */
     private volatile boolean wanted;
+
+    /** Whether the background work moves the runs forward. See {@link #mayAdvance}. */
+    private volatile boolean advancing;
+
+    /** Set while the newest root is checked and is the table's state. */
+    private volatile @Nullable Idle idle;
+
+    /**
+     * @param sequence of the table's newest entry in {@code _state}
+     * @param entries the table has not changed before this sequence
+     */
+    private record Idle(long sequence, long entries) {}
 
     @FunctionalInterface
     private interface Work<T extends @Nullable Object> {
@@ -137,7 +152,7 @@ final class TableProver {
             throw pending();
         }
         return unlockAfter(() -> {
-            if (state.entries() - runs.tip().point().entries() > WAITED_ENTRIES_MAX) {
+            if (runs.lacks() > WAITED_ENTRIES_MAX) {
                 throw pending();
             }
             return work.run();
@@ -152,6 +167,7 @@ final class TableProver {
 
     private void reset(RunDamagedException damage) throws IOException {
         LOG.warn("the runs of proved table '{}' are built again: {}", table, damage.getMessage());
+        idle = null;
         serve(null);
         roots.clear();
         runs.reset();
@@ -169,13 +185,18 @@ final class TableProver {
 
     /** Checks the new roots, and returns the table's newest entry in {@code _state}. */
     private Revision follow() throws IOException {
+        return follow(Long.MAX_VALUE);
+    }
+
+    /** As {@link #follow()}, for the roots of at most this many blocks. */
+    private Revision follow(long blocks) throws IOException {
         Revision entry = entry();
-        if (roots.follow(entry)) {
+        if (roots.follow(entry, blocks)) {
             serve(null);
             rootSeenAt = clock.nanos();
             rootSeen = followed; // A root that was there at the open may be old.
         }
-        followed = true;
+        followed |= roots.waitingBlocks() == StateRootChecker.NONE;
         return entry;
     }
 
@@ -211,40 +232,96 @@ final class TableProver {
         Revision unused = follow();
     }
 
-    /** Reads a part of the ledger if the runs are far behind and no root is checked yet. Returns whether it did. */
-    private boolean catchUp() throws IOException {
-        StateRoot root = StateRootChecker.parse(entry()).root();
-        long blocks = root == null ? state.published().blocks() : root.blocks();
-        RunSet tip = runs.tip();
-        boolean behind = roots.newestSequence() < 0
-                && tip.point().blocks() < blocks
-                && state.entries() - tip.point().entries() > ROOT_ENTRIES;
+    /** Checks the roots that the runs have reached, and returns the table's newest entry in {@code _state}. */
+    private Revision followReached() throws IOException {
+        return follow(runs.tip().point().blocks());
+    }
+
+    /**
+     * Moves the runs towards this many blocks, but no further than the next root. Returns whether they were not there yet.
+     * Call {@link #followReached} first.
+     */
+    private boolean step(long blocks) throws IOException {
+        long stop = Math.min(blocks, roots.waitingBlocks());
+        boolean behind = runs.tip().point().blocks() < stop;
         if (behind) {
-            runs.step(blocks);
+            boolean unused = isCurrent(stop); // Finds the first change since the root while its block is in the cache.
+            runs.step(stop);
         }
         return behind;
     }
 
+    private boolean isDue(Revision entry) throws IOException {
+        return StateRootChecker.parse(entry).root() == null
+                || state.entries() - entry.sequence() >= ROOT_ENTRIES
+                || (intervalNanos > 0 && clock.nanos() - rootSeenAt >= intervalNanos);
+    }
+
     /**
-     * Does the background work, and returns whether there is more at once.
+     * Whether the runs may follow the ledger. They are never split, so a root that arrives after they have passed it is
+     * computed from the runs of the root before. Without those, they wait for the next root unless they are far behind.
+     */
+    private boolean mayAdvance(Revision entry, boolean leads) throws IOException {
+        return roots.newestSequence() >= 0
+                || roots.waitingBlocks() != StateRootChecker.NONE
+                || wanted
+                || (leads && isDue(entry))
+                || runs.lacks() > ROOT_ENTRIES;
+    }
+
+    /**
+     * Where the background work continues, as {@link TableScanner#next}; -1 if there is nothing to do. It takes no lock, and
+     * reads no file.
+     *
+     * @param sequence of the table's newest entry in {@code _state}
+     * @param goal the number of entries that the work is about
+     */
+    long next(long sequence, long goal) throws IOException {
+        Idle since = idle;
+        boolean quiet = since != null
+                && since.sequence >= sequence
+                && !wanted
+                && state.scanner().next(table, since.entries) >= goal;
+        return quiet ? -1 : advancing ? state.scanner().next(table, runs.reached()) : goal;
+    }
+
+    /**
+     * Does a part of the background work, and returns whether there is more at once.
      *
      * @param leads whether this database writes the roots that nobody asks for
+     * @param until how far this call reads the ledger
+     * @param goal how many entries the runs must have passed before a root is written
+     * @param mayWrite is asked before a root is written; false puts that off until the next call
      */
-    boolean maintain(boolean leads) throws IOException {
+    boolean maintain(boolean leads, LedgerPoint until, long goal, BooleanSupplier mayWrite) throws IOException {
         return locked(() -> {
-            if (catchUp()) {
+            idle = null;
+            Revision entry = followReached();
+            boolean waited = !advancing;
+            advancing = mayAdvance(entry, leads);
+            if (waited || !advancing) {
+                return advancing; // The next round gives it its place in the shared scan.
+            }
+            for (long root = roots.waitingBlocks(); step(until.blocks()); root = roots.waitingBlocks()) {
+                entry = followReached();
+                if (runs.tip().point().blocks() < Math.min(root, until.blocks()) || !mayAdvance(entry, leads)) {
+                    return true; // The step was long, or its root cannot be used.
+                }
+            }
+            if (until.entries() < goal) {
                 return true;
             }
-            Revision entry = follow();
-            boolean current = isCurrent(state.published().blocks());
-            boolean due = StateRootChecker.parse(entry).root() == null
-                    || state.entries() - entry.sequence() >= ROOT_ENTRIES
-                    || (intervalNanos > 0 && clock.nanos() - rootSeenAt >= intervalNanos);
-            if (!current && (wanted || (leads && due)) && nanosUntilNextRoot() <= 0) {
+            entry = follow();
+            if (isCurrent(until.blocks())) {
+                wanted = false;
+                idle = new Idle(entry.sequence(), goal);
+            } else if ((wanted || (leads && isDue(entry))) && nanosUntilNextRoot() <= 0) {
+                if (!mayWrite.getAsBoolean()) {
+                    return true;
+                }
                 writeRoot(entry);
-                current = true;
+                wanted = false;
             }
-            wanted &= !current;
             return false;
         });
     }
@@ -252,20 +329,20 @@ final class TableProver {
     /** Does a part of the work for a root that covers this many blocks. Returns whether there is more. */
     boolean build(long blocks) throws IOException {
         return locked(() -> {
-            if (catchUp()) {
+            Revision unused = followReached();
+            if (step(blocks)) {
                 return true;
             }
             Revision entry = follow();
-            if (isCurrent(blocks)) {
-                return false;
+            if (!isCurrent(blocks)) {
+                writeRoot(entry);
             }
-            if (runs.tip().point().blocks() < blocks) {
-                runs.step(blocks);
-                return true;
-            }
-            writeRoot(entry);
             return false;
         });
+    }
+
+    TableName table() {
+        return table;
     }
 
     /** As {@link TableRuns#reached}. */

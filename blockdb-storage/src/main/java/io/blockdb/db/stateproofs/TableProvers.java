@@ -1,5 +1,6 @@
 package io.blockdb.db.stateproofs;
 
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.CopyProgress;
@@ -13,6 +14,7 @@ import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.SharedScan;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.signing.SystemTableWriter;
@@ -30,18 +32,22 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The proved tables of an open database. They follow the ledger, so a write does nothing for them, and their failures
- * stop only proofs of state. A duty looks at each of them once a second. It starts when the ledger reaches
- * the level that has proved tables.
+ * stop only proofs of state. Once a second, a duty moves those that have changed forward in one {@link SharedScan}. It
+ * starts when the ledger reaches the level that has proved tables.
  *
  * <p>Threading: any thread.
  */
@@ -53,7 +59,11 @@ public final class TableProvers implements AutoCloseable {
     /** The largest run that stays in memory. Those of one table have at most about twice as much together. */
     private static final long MEMORY_RUN_BYTES = 4 << 20;
 
+    /** See {@link RootGate}. */
+    private static final long ROOT_LAG_MAX = 1000;
+
     private final LedgerState state;
+    private final SharedScan<TableProver> scans;
     private final Path directory;
     private final Options options;
     private final SigningService signing;
@@ -77,6 +87,29 @@ public final class TableProvers implements AutoCloseable {
     /** The number of entries when the tables were listed. Only for {@link #round}. */
     private long listed = -1;
 
+    /** For each proved table, the sequence of its newest entry in {@code _state} then. Only for {@link #round}. */
+    private Map<TableName, Long> proved = Map.of();
+
+    /**
+     * Lets a round write roots until the ledger has grown much beyond its goal. A root covers the present, so each table
+     * would then read that part by itself. The first root always passes.
+     */
+    private final class RootGate implements BooleanSupplier {
+        private final long goal;
+        private boolean used;
+
+        RootGate(long goal) {
+            this.goal = goal;
+        }
+
+        @Override
+        public boolean getAsBoolean() {
+            boolean open = !used || state.entries() - goal <= ROOT_LAG_MAX;
+            used = true;
+            return open;
+        }
+    }
+
     /** @param replication null if the database is written through its engine only */
     public TableProvers(
             DataDirectory directory,
@@ -86,6 +119,7 @@ public final class TableProvers implements AutoCloseable {
             SystemTableWriter writes,
             @Nullable Replication replication) {
         this.state = state;
+        this.scans = new SharedScan<>(state.scanner());
         this.directory = directory.index();
         this.options = options;
         this.signing = signing;
@@ -109,63 +143,88 @@ public final class TableProvers implements AutoCloseable {
     }
 
     private StepResult round() throws IOException {
-        IOException failure = null;
+        long goal = state.entries();
+        IOException unlisted = null;
         try {
-            long entries = state.entries();
-            if (entries != listed) {
-                list();
-                listed = entries;
+            if (listed < 0 || state.scanner().next(SystemTables.STATE, listed) < goal) {
+                list(listed < 0);
+                listed = goal;
             }
         } catch (IOException | RuntimeException e) {
-            failure = new IOException("the proved tables cannot be listed: " + e.getMessage(), e);
+            listed = -1;
+            unlisted = new IOException("the proved tables cannot be listed: " + e.getMessage(), e);
         }
-        boolean more = false;
-        for (Map.Entry<TableName, TableProver> table : tables.entrySet()) {
-            try {
-                more |= table.getValue()
-                        .maintain(Objects.requireNonNull(replication).leads());
-            } catch (RefusedException switchedOff) {
-                listed = -1;
-            } catch (IOException | RuntimeException | OutOfMemoryError e) {
-                failure = new IOException(
-                        "there are no new proofs of table '" + table.getKey() + "': " + e.getMessage(), e);
+        List<SharedScan.Scan<TableProver>> busy = new ArrayList<>();
+        for (TableProver table : tables.values()) {
+            long next = table.next(proved.getOrDefault(table.table(), Long.MAX_VALUE), goal);
+            if (next >= 0) {
+                busy.add(new SharedScan.Scan<>(table, next));
             }
         }
-        // A table that is catching up must not wait for the pause of one that fails.
-        if (failure != null && !more) {
-            throw failure;
+        RootGate gate = new RootGate(goal);
+        boolean more = scans.round(busy, goal, (table, until) -> maintain(table, until, goal, gate))
+                .moreOrThrow();
+        if (unlisted != null && !more) {
+            throw unlisted;
         }
         return StepResult.moreIf(more);
     }
 
+    private boolean maintain(TableProver table, LedgerPoint until, long goal, RootGate gate) throws IOException {
+        try {
+            return table.maintain(Objects.requireNonNull(replication).leads(), until, goal, gate);
+        } catch (RefusedException switchedOff) {
+            listed = -1;
+            return false;
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            throw new IOException("there are no new proofs of table '" + table.table() + "': " + e.getMessage(), e);
+        }
+    }
+
     /** What the runs of the slowest table lack. A reader does not open them. */
-    private long entriesBehind() {
+    private long entriesBehind() throws IOException {
         if (replication == null && state.level() >= StateTable.LEVEL) {
             return -1;
         }
         long entries = state.entries();
-        return entries
-                - tables.values().stream().mapToLong(TableProver::reached).reduce(entries, Math::min);
+        long slowest = entries;
+        for (TableProver table : tables.values()) {
+            slowest = Math.min(slowest, state.scanner().next(table.table(), table.reached()));
+        }
+        return entries - slowest;
     }
 
-    /** Opens the tables that are proved now, and deletes the runs of all others. */
-    private synchronized void list() throws IOException {
-        List<TableName> proved = new ArrayList<>();
+    /**
+     * Opens the tables that are proved now, and deletes the runs of all others.
+     *
+     * @param first whether there may be runs of tables that are not open
+     */
+    private synchronized void list(boolean first) throws IOException {
+        Map<TableName, Long> found = new HashMap<>();
         try (KeyCursor cursor =
                 new ReadView(state, state.entries(), 0, null).cursor(SystemTables.STATE, KeyRange.all())) {
             while (cursor.next()) {
                 if (StateTable.parse(cursor.value()).proved()) {
-                    proved.add(StateTable.table(cursor.key()));
+                    found.put(StateTable.table(cursor.key()), cursor.sequence());
                 }
             }
         }
+        proved = found;
+        boolean removed = false;
         for (TableName table : List.copyOf(tables.keySet())) {
-            if (!proved.contains(table)) {
+            if (!found.containsKey(table)) {
+                removed = true;
                 Objects.requireNonNull(tables.remove(table)).close(false);
             }
         }
-        proved.forEach(this::open);
-        List<String> kept = proved.stream().map(RunDirectories::nameOf).toList();
+        found.keySet().forEach(this::open);
+        if (first || removed) {
+            deleteOtherRuns();
+        }
+    }
+
+    private void deleteOtherRuns() throws IOException {
+        Set<String> kept = proved.keySet().stream().map(RunDirectories::nameOf).collect(Collectors.toSet());
         FileSystem files = options.environment().fileSystem();
         for (String name : files.list(directory)) {
             if (RunDirectories.isName(name) && !kept.contains(name)) {
@@ -181,7 +240,7 @@ public final class TableProvers implements AutoCloseable {
         return tables.computeIfAbsent(table, name -> {
             RunFiles files = new RunFiles(options.environment().fileSystem(), directory, name);
             RunMerger merger = new RunMerger(files, () -> memoryBytes(options, tables.size()), state::writableBytes);
-            TableEntryReader entries = new TableEntryReader(state.ledger(), name, merger);
+            TableEntryReader entries = new TableEntryReader(state.scanner(), name, merger);
             return new TableProver(state, files, entries, signing, writes, options);
         });
     }

@@ -42,6 +42,11 @@ final class TableRuns {
         return reached;
     }
 
+    /** How many entries of the ledger the runs must still pass. */
+    long lacks() throws IOException {
+        return entries.scanner().distance(table, tip().point().entries(), state.entries());
+    }
+
     /** The newest runs. They stay with this object. */
     RunSet tip() throws IOException {
         return tip != null ? tip : open();
@@ -60,10 +65,7 @@ final class TableRuns {
         if (saved != null) {
             return moveTo(saved.retain());
         }
-        return moveTo(RunSet.empty(
-                state.index().hasEntries(table)
-                        ? Ledger.GENESIS
-                        : state.ledger().pointAt(blocks)));
+        return moveTo(RunSet.empty(Ledger.GENESIS));
     }
 
     private RunSet moveTo(RunSet next) {
@@ -136,9 +138,15 @@ final class TableRuns {
                 && saved.runs().stream()
                         .anyMatch(run ->
                                 !run.fileName().isEmpty() && !newest.runs().contains(run));
-        if (holdsOldFiles || reached - (saved == null ? 0 : saved.point().entries()) >= UNSAVED_MAX) {
+        if (holdsOldFiles || unsaved() >= UNSAVED_MAX) {
             save(newest);
         }
+    }
+
+    /** How many entries of the ledger the next open would pass again. */
+    private long unsaved() throws IOException {
+        return entries.scanner()
+                .distance(table, saved == null ? 0 : saved.point().entries(), reached);
     }
 
     private void save(RunSet runSet) throws IOException {
@@ -167,7 +175,7 @@ final class TableRuns {
     void close(boolean keep) throws IOException {
         try {
             entries.merges().discardEarly();
-            if (keep && tip != null && !tip.equals(saved) && !state.hasFailed()) {
+            if (keep && tip != null && !state.hasFailed() && (saved == null || unsaved() > 0)) {
                 save(tip);
             }
         } finally {

@@ -13,6 +13,7 @@ import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.rules.UniqueIndexes;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,9 @@ final class DeclaredIndex {
     private final Lock adding;
     private volatile boolean complete;
     private volatile boolean closed;
+
+    /** Whether the index may have something to flush or compact. */
+    private final AtomicBoolean changed = new AtomicBoolean(true);
 
     /**
      * @param sequence of the entry that declares it
@@ -85,6 +89,16 @@ final class DeclaredIndex {
         complete = true;
     }
 
+    /** Records that the index may have something to flush or compact. */
+    void markChanged() {
+        changed.set(true);
+    }
+
+    /** Whether {@link #markChanged} was called since the last call of this method. */
+    boolean takeChanged() {
+        return changed.getAndSet(false);
+    }
+
     /** How many claims some writes have in this index. Stops counting at {@code most}. */
     int claims(List<Operation> operations, int most) {
         UniqueClaims claims = null;
@@ -121,6 +135,7 @@ final class DeclaredIndex {
         try {
             if (!closed) {
                 index.flushAll();
+                markChanged();
             }
         } finally {
             adding.unlock();

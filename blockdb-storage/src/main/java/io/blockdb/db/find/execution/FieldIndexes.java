@@ -2,6 +2,7 @@ package io.blockdb.db.find.execution;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.IndexInfo;
@@ -21,34 +22,37 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.index.FieldIndexMemory;
 import io.blockdb.db.index.FieldIndexUpdate;
+import io.blockdb.db.index.SharedScan;
+import io.blockdb.db.index.TableScanner;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;
+import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.Ledger;
-import io.blockdb.ledger.LedgerBlock;
-import io.blockdb.ledger.LedgerCursor;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The declared indexes of an open database. They follow the ledger: a background thread reads what was written and adds
- * it, and a search first adds what it lacks. So writes do nothing for them, and a new index is built in the same way as
+ * it to all of them in one {@link SharedScan}, and a search first adds what it lacks. So writes do nothing for them, and a new index is built in the same way as
  * an old one is kept up to date. Only a write to a table with a unique index waits for that index ({@link
  * UniqueLookup}).
  *
@@ -60,7 +64,7 @@ public final class FieldIndexes implements AutoCloseable {
     /** For those who add entries, however long it takes. */
     static final IntConsumer PATIENT = done -> {};
 
-    /** The background thread starts when an index lacks more entries than this. */
+    /** The background thread starts when the ledger has grown by more entries than this. */
     private static final long BEHIND_MAX = 1000;
 
     /** The most entries that a search adds to an index. If the index lacks more, the search reads the table instead. */
@@ -69,8 +73,8 @@ public final class FieldIndexes implements AutoCloseable {
     /** If a reader lacks more entries, it first looks for newer files of the writer. */
     private static final long MANY_MIN = 50_000;
 
-    /** Indexes that lack no more bytes of the ledger than this share the reading. */
-    private static final long SHARED_BYTES_MAX = 512 << 10;
+    /** After a crash, an index reads at most about this many entries of the ledger again. */
+    private static final long UNSAVED_MAX = 1_000_000;
 
     /** With fewer entries and bytes in memory, a close flushes nothing, and the next open reads them again. */
     private static final long FLUSHED_AT_CLOSE_MIN = 10_000;
@@ -81,9 +85,19 @@ public final class FieldIndexes implements AutoCloseable {
     private final DataDirectory data;
     private final Options options;
     private final Path directory;
+    private final TableScanner scanner;
+
+    /** Only for {@link #advance}. */
+    private final SharedScan<DeclaredIndex> scans;
 
     /** By the sequence of their declaration. Replaced as a whole. */
     private volatile Map<Long, DeclaredIndex> declared = Map.of();
+
+    /** The same indexes by their table. Replaced before {@link #declared}. */
+    private volatile Map<TableName, List<DeclaredIndex>> byTable = Map.of();
+
+    /** The number of entries when the background thread last looked at the indexes. */
+    private volatile long advanced;
 
     /** All entries of {@code _indexes} with a lower sequence are considered in {@link #declared}. */
     private volatile long known;
@@ -111,6 +125,8 @@ public final class FieldIndexes implements AutoCloseable {
         this.data = directory;
         this.options = options;
         this.directory = directory.index();
+        this.scanner = state.scanner();
+        this.scans = new SharedScan<>(scanner);
     }
 
     /** Begins the background work that needs the whole database: these indexes, and erasing. */
@@ -135,12 +151,7 @@ public final class FieldIndexes implements AutoCloseable {
             return;
         }
         long entries = state.published().entries();
-        boolean behind = isOutdated(entries);
-        for (DeclaredIndex each : declared.values()) {
-            behind |= entries - each.index().reached().entries() > BEHIND_MAX
-                    || each.index().fullMemtables() > 0;
-        }
-        if (behind) {
+        if (isOutdated(entries) || (entries - advanced > BEHIND_MAX && !declared.isEmpty())) {
             wake();
         }
     }
@@ -151,13 +162,42 @@ public final class FieldIndexes implements AutoCloseable {
     }
 
     private StepResult advance() throws IOException {
-        boolean more = false;
         long entries = state.published().entries();
-        for (DeclaredIndex each : current().values()) {
-            more |= add(each, entries, PATIENT);
+        advanced = entries;
+        Collection<DeclaredIndex> all = current().values();
+        List<SharedScan.Scan<DeclaredIndex>> behind = new ArrayList<>();
+        for (DeclaredIndex each : all) {
+            long next = next(each);
+            if (next < entries) {
+                behind.add(new SharedScan.Scan<>(each, next));
+            }
+        }
+        SharedScan.Round round = scans.round(behind, entries, (index, until) -> {
+            boolean unused = add(index, until, PATIENT); // A search may have come first.
+            return !closed && !index.isClosed() && next(index) < entries;
+        });
+        boolean more = false;
+        for (DeclaredIndex each : all) {
             more |= maintain(each);
         }
-        return StepResult.moreIf(more);
+        return StepResult.moreIf(more || round.moreOrThrow());
+    }
+
+    /** The index has all entries of its table before this sequence. */
+    private long next(DeclaredIndex index) throws IOException {
+        return scanner.next(index.table(), index.index().reached().entries());
+    }
+
+    /** How many entries of the ledger an index must pass to have the first entries. */
+    private long lacks(DeclaredIndex index, long entries) throws IOException {
+        return scanner.distance(index.table(), index.index().reached().entries(), entries);
+    }
+
+    /** How many entries of the ledger an index would pass again after a crash. */
+    private long unsaved(DeclaredIndex index) throws IOException {
+        long reached = index.index().reached().entries();
+        return scanner.distance(
+                index.table(), Math.max(0, reached - index.index().entriesInMemory()), reached);
     }
 
     /** What the slowest index lacks. A reader has no duty that opens the indexes. */
@@ -165,7 +205,7 @@ public final class FieldIndexes implements AutoCloseable {
         long entries = state.published().entries();
         long slowest = entries;
         for (DeclaredIndex each : (options.readOnly() ? current() : declared).values()) {
-            slowest = Math.min(slowest, each.index().reached().entries());
+            slowest = Math.min(slowest, next(each));
         }
         return entries - slowest;
     }
@@ -177,10 +217,22 @@ public final class FieldIndexes implements AutoCloseable {
                 || cause instanceof NoSuchFileException;
     }
 
+    /** Flushes or compacts an index that has changed. Returns whether there was something to do. */
     private boolean maintain(DeclaredIndex index) throws IOException {
+        if (!index.takeChanged()) {
+            return false;
+        }
         try {
-            return index.index().maintain();
+            if (unsaved(index) > UNSAVED_MAX) {
+                index.flush();
+            }
+            boolean worked = index.index().maintain();
+            if (worked) {
+                index.markChanged();
+            }
+            return worked;
         } catch (IOException e) {
+            index.markChanged();
             repair(index, e);
             throw e;
         }
@@ -220,6 +272,12 @@ public final class FieldIndexes implements AutoCloseable {
         return declared(state.published().entries());
     }
 
+    /** As {@link #current}, by table. */
+    Map<TableName, List<DeclaredIndex>> byTable() throws IOException {
+        Map<Long, DeclaredIndex> unused = current();
+        return byTable;
+    }
+
     /** The indexes after at least this number of entries, by the sequence of their declaration. */
     Map<Long, DeclaredIndex> declared(long entries) throws IOException {
         if (state.level() >= IndexesTable.LEVEL && isOutdated(entries)) {
@@ -255,6 +313,7 @@ public final class FieldIndexes implements AutoCloseable {
             DeclaredIndex open = before.get(each.getKey());
             after.put(each.getKey(), open != null && !open.isClosed() ? open : open(each.getValue(), each.getKey()));
         }
+        byTable = after.values().stream().collect(Collectors.groupingBy(DeclaredIndex::table));
         declared = after;
         known = entries;
         stale = false;
@@ -326,8 +385,14 @@ public final class FieldIndexes implements AutoCloseable {
         }
         int count = 0;
         try {
-            for (DeclaredIndex each : current().values()) {
-                count += each.isUnique() ? each.claims(operations, UniqueClaims.BATCH_MAX - count) : 0;
+            Map<TableName, List<DeclaredIndex>> indexes = byTable();
+            Set<TableName> seen = new HashSet<>();
+            for (Operation operation : operations) {
+                if (operation instanceof Operation.Put put && seen.add(put.table())) {
+                    for (DeclaredIndex each : indexes.getOrDefault(put.table(), List.of())) {
+                        count += each.isUnique() ? each.claims(operations, UniqueClaims.BATCH_MAX - count) : 0;
+                    }
+                }
             }
         } catch (IOException e) {
             return UniqueClaims.BATCH_MAX; // Only a write that needs the index may fail.
@@ -344,71 +409,46 @@ public final class FieldIndexes implements AutoCloseable {
      * @param work as for a {@link FieldIndexUpdate}
      */
     public boolean add(DeclaredIndex behind, long entries, IntConsumer work) throws IOException {
-        if (behind.index().reached().entries() >= entries) {
-            return false;
-        }
+        return behind.index().reached().entries() < entries && add(behind, scanner.pointWith(entries), work);
+    }
+
+    private boolean add(DeclaredIndex behind, LedgerPoint until, IntConsumer work) throws IOException {
         Lock lock = behind.adding();
         FieldIndexMemory.lock(lock, work);
         try {
-            LedgerPoint from = behind.index().reached();
-            if (closed || behind.isClosed() || from.entries() >= entries) {
-                return false;
-            }
-            try (LedgerCursor cursor = state.ledger().blocksFrom(from, state.erasedValues())) {
-                List<LedgerBlock> blocks =
-                        read(entries - from.entries() <= BEHIND_MAX ? cursor.fewBlocks() : cursor, entries);
-                boolean all = cursor.point().entries() >= entries;
-                boolean added = step(behind, blocks, cursor, entries, work);
-                for (DeclaredIndex each : declared.values()) {
-                    if (all
-                            && each.sequence() != behind.sequence()
-                            && each.adding().equals(lock)
-                            && !each.isClosed()
-                            && each.index().reached().blocks() == from.blocks()) {
-                        boolean unused = step(each, blocks, cursor, entries, work);
-                    }
-                }
-                return added;
-            }
+            return !closed
+                    && !behind.isClosed()
+                    && behind.index().reached().entries() < until.entries()
+                    && step(behind, until, work);
         } finally {
             lock.unlock();
         }
     }
 
-    /** The next blocks with the first entries, as many as indexes may share. */
-    private static List<LedgerBlock> read(LedgerCursor cursor, long entries) throws IOException {
-        List<LedgerBlock> blocks = new ArrayList<>();
-        for (long bytes = 0; bytes < SHARED_BYTES_MAX && cursor.point().entries() < entries; ) {
-            LedgerBlock block = next(cursor);
-            blocks.add(block);
-            bytes += block.frameLength();
-        }
-        return blocks;
-    }
-
-    private static LedgerBlock next(LedgerCursor cursor) throws IOException {
-        return Objects.requireNonNull(cursor.next(), "the ledger ends before an entry that was applied");
-    }
-
-    /** Adds blocks to an index, and further ones of the cursor until the step is long or has the first entries. */
-    private boolean step(
-            DeclaredIndex index, List<LedgerBlock> blocks, LedgerCursor cursor, long entries, IntConsumer work)
-            throws IOException {
-        try (FieldIndexUpdate step =
-                new FieldIndexUpdate(index.index(), index.table(), index.fields(), index.isUnique(), work)) {
-            for (LedgerBlock block : blocks) {
-                if (!step.add(block)) {
+    /** Adds entries to an index until the step is long or has reached a point. */
+    private boolean step(DeclaredIndex index, LedgerPoint until, IntConsumer work) throws IOException {
+        ErasedValues erased = state.erasedValues();
+        LedgerPoint reached = index.index().reached();
+        boolean changed = false;
+        try (FieldIndexUpdate step = new FieldIndexUpdate(index.index(), index.fields(), index.isUnique(), work)) {
+            while (reached.entries() < until.entries() && !step.isLong()) {
+                TableScanner.Part part = scanner.read(index.table(), reached.entries(), until);
+                if (!step.add(part, erased)) {
                     return false;
                 }
+                changed |= part.bytes() > 0;
+                reached = part.end();
             }
-            while (cursor.point().entries() < entries && !step.isLong()) {
-                if (!step.add(next(cursor))) {
-                    return false;
-                }
+            step.finish(reached);
+        } finally {
+            if (changed) {
+                index.markChanged();
             }
-            step.finish(cursor.point());
         }
-        if (index.index().reached().entries() >= state.published().entries() - BEHIND_MAX) {
+        if (index.index().fullMemtables() > 0) {
+            wake();
+        }
+        if (reached.entries() >= state.published().entries() - BEHIND_MAX) {
             index.complete();
         }
         return true;
@@ -419,7 +459,7 @@ public final class FieldIndexes implements AutoCloseable {
      * search.
      */
     boolean reaches(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
-        boolean near = entries - index.index().reached().entries() <= ADDED_BY_SEARCH_MAX;
+        boolean near = lacks(index, entries) <= ADDED_BY_SEARCH_MAX;
         return (near || (index.isComplete() && !options.readOnly())) && addAll(index, entries, work);
     }
 
@@ -461,14 +501,12 @@ public final class FieldIndexes implements AutoCloseable {
     /** The best index for a query, or null if none helps. It may lack entries. */
     @Nullable
     Choice choose(ParsedQuery query, long entries) throws IOException {
+        Map<Long, DeclaredIndex> unused = searchable(entries);
         Choice best = null;
-        for (DeclaredIndex each : searchable(entries).values()) {
-            if (each.table().equals(query.table())) {
-                IndexRange range = IndexRange.of(each.fields(), query.ranges(), query.sortFields());
-                if (range != null
-                        && (best == null || range.value() > best.range().value())) {
-                    best = new Choice(each, range);
-                }
+        for (DeclaredIndex each : byTable.getOrDefault(query.table(), List.of())) {
+            IndexRange range = IndexRange.of(each.fields(), query.ranges(), query.sortFields());
+            if (range != null && (best == null || range.value() > best.range().value())) {
+                best = new Choice(each, range);
             }
         }
         return best;
@@ -478,7 +516,7 @@ public final class FieldIndexes implements AutoCloseable {
     Map<Long, DeclaredIndex> searchable(long entries) throws IOException {
         if (options.readOnly()) {
             for (DeclaredIndex each : current().values()) {
-                long missing = entries - each.index().reached().entries();
+                long missing = lacks(each, entries);
                 if (missing
                                 > (each.index().bytesInMemory() > FLUSHED_AT_CLOSE_BYTES_MIN
                                                 || !each.index().takesMore()
@@ -513,7 +551,7 @@ public final class FieldIndexes implements AutoCloseable {
         for (DeclaredIndex each : declared.values()) {
             try {
                 if (!state.hasFailed()
-                        && (each.index().entriesInMemory() >= FLUSHED_AT_CLOSE_MIN
+                        && (unsaved(each) >= FLUSHED_AT_CLOSE_MIN
                                 || each.index().bytesInMemory() >= FLUSHED_AT_CLOSE_BYTES_MIN)) {
                     each.flush();
                 }

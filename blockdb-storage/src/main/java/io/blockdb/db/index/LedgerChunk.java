@@ -1,0 +1,171 @@
+package io.blockdb.db.index;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Some consecutive blocks in memory, with their entries grouped by table. A table's scan looks only at its own entries.
+ *
+ * <p>Threading: immutable after {@link #read}.
+ */
+final class LedgerChunk {
+    /** A chunk ends with the block that makes it larger than this. */
+    static final int BYTES_MAX = 256 << 10;
+
+    /** About the memory of a block besides its bytes, and of a table in {@link #tables}. */
+    private static final int BLOCK_BYTES = 500;
+
+    private static final int TABLE_BYTES = 200;
+
+    private final List<Block> blocks = new ArrayList<>();
+    private final Map<TableName, Positions> tables = new HashMap<>();
+    private long bytes;
+
+    /** A block that many scans share. */
+    static final class Block {
+        final LedgerBlock content;
+        private volatile boolean rootChecked;
+
+        private Block(LedgerBlock content) {
+            this.content = content;
+        }
+
+        void checkEntriesRoot() throws CorruptionException {
+            if (!rootChecked) {
+                content.checkEntriesRoot();
+                rootChecked = true;
+            }
+        }
+    }
+
+    /** The entries of a table in the order of the ledger: the number of the block in the high half, the index in the low. */
+    private static final class Positions {
+        private long[] values = new long[2];
+        private int size;
+
+        void add(long position) {
+            if (size == values.length) {
+                values = Arrays.copyOf(values, 2 * size);
+            }
+            values[size++] = position;
+        }
+    }
+
+    private LedgerChunk() {}
+
+    /**
+     * Reads blocks until the chunk is full or has the sequences below {@code end}.
+     *
+     * @param before the point before the first block; null to begin with the block of {@code sequence}
+     */
+    static LedgerChunk read(Ledger ledger, long sequence, @Nullable LedgerPoint before, long end) throws IOException {
+        LedgerChunk chunk = new LedgerChunk();
+        if (before == null) {
+            chunk.add(ledger.blockOfSequence(sequence));
+        }
+        LedgerPoint start = before != null ? before : chunk.end();
+        // A large window would read much that belongs to the next chunk.
+        try (LedgerCursor cursor = ledger.blocksFrom(start).fewBlocks()) {
+            while (cursor.point().entries() < end && chunk.bytes < BYTES_MAX) {
+                chunk.add(Objects.requireNonNull(cursor.next(), "the ledger ends before an entry that was applied"));
+            }
+        }
+        return chunk;
+    }
+
+    private void add(LedgerBlock block) throws CorruptionException {
+        bytes += BLOCK_BYTES + block.settle() + (long) Long.BYTES * block.entryCount();
+        TableName table = null;
+        Positions positions = null;
+        int known = tables.size();
+        for (int i = 0; i < block.entryCount(); i++) {
+            EntryLeaf leaf = block.leaf(i);
+            if (positions == null || table == null || !leaf.isOf(table)) {
+                table = leaf.table();
+                positions = tables.computeIfAbsent(table, unused -> new Positions());
+            }
+            positions.add((long) blocks.size() << Integer.SIZE | i);
+        }
+        bytes += (long) TABLE_BYTES * (tables.size() - known);
+        blocks.add(new Block(block));
+    }
+
+    /** About how much memory it takes. */
+    long bytes() {
+        return bytes;
+    }
+
+    long firstSequence() {
+        return blocks.get(0).content.header().firstSequence();
+    }
+
+    long firstHeight() {
+        return blocks.get(0).content.header().height();
+    }
+
+    /** The point after the last block. */
+    LedgerPoint end() {
+        return blocks.get(blocks.size() - 1).content.pointBehind();
+    }
+
+    /** The block of a height; null if the chunk lacks it. */
+    @Nullable
+    LedgerBlock blockAt(long height) {
+        long number = height - firstHeight();
+        return number >= 0 && number < blocks.size() ? blocks.get((int) number).content : null;
+    }
+
+    /** The block of a sequence, which the chunk must have. */
+    LedgerBlock blockOf(long sequence) {
+        return blocks.get(numberOf(sequence)).content;
+    }
+
+    private int numberOf(long sequence) {
+        int low = 0;
+        for (int high = blocks.size() - 1; low < high; ) {
+            int middle = (low + high + 1) >>> 1;
+            if (blocks.get(middle).content.header().firstSequence() <= sequence) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        assert blocks.get(low).content.holds(sequence) : sequence;
+        return low;
+    }
+
+    /** The entries of a table from a sequence, which the chunk must have, to before {@code end}. */
+    List<TableEntry> entries(TableName table, long from, long end) {
+        Positions positions = tables.get(table);
+        if (positions == null) {
+            return List.of();
+        }
+        int number = numberOf(from);
+        long start = (long) number << Integer.SIZE
+                | (from - blocks.get(number).content.header().firstSequence());
+        int found = Arrays.binarySearch(positions.values, 0, positions.size, start);
+        List<TableEntry> entries = new ArrayList<>();
+        for (int i = found >= 0 ? found : -found - 1; i < positions.size; i++) {
+            long position = positions.values[i];
+            TableEntry entry = new TableEntry(blocks.get((int) (position >>> Integer.SIZE)), (int) position);
+            if (entry.sequence() >= end) {
+                break;
+            }
+            entries.add(entry);
+        }
+        return entries;
+    }
+}

@@ -1,0 +1,147 @@
+package io.blockdb.db;
+
+import static io.blockdb.db.ProvedFixture.bytes;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.base.TableName;
+import io.blockdb.io.Environment;
+import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Sample;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/** Indexes, proofs and retention of many tables read the ledger together, and quiet tables cost nothing. */
+class TenantsTest {
+    private static final TableName OTHER = TableName.of("other");
+
+    private final AtomicLong micros = new AtomicLong(EngineFixture.BEGIN);
+    private final Tenants tenants = new Tenants(Sample.size(40, 200), 2000);
+    private MemoryFileSystem files = new MemoryFileSystem();
+
+    private BlockDb open() throws IOException {
+        Options options = EngineFixture.options(files);
+        return BlockDb.open(
+                EngineFixture.ROOT,
+                options.withSegmentSize(4 << 20)
+                        .withMemtableSizeLimit(4 << 20)
+                        .withRootPauseMillis(0)
+                        .withBackgroundErasure(false)
+                        .withEnvironment(new Environment(
+                                files, micros::get, options.environment().randomness())));
+    }
+
+    /** It does not ask the database, whose statistics read samples of the ledger. */
+    private long ledgerBytes() throws IOException {
+        long bytes = 0;
+        Path ledger = EngineFixture.ROOT.resolve("ledger");
+        for (String name : files.list(ledger)) {
+            bytes += name.endsWith(".seg") ? files.size(ledger.resolve(name)) : 0;
+        }
+        return bytes;
+    }
+
+    private void assertRead(String what, long since, int timesMax, long bytes) {
+        long read = files.segmentBytesRead() - since;
+        assertTrue(read <= timesMax * bytes, what + " read " + read + " bytes of the ledger, for " + bytes);
+    }
+
+    private static void writeOther(BlockDb db, int batches, int size) throws IOException {
+        for (int number = 0; number < batches; number++) {
+            WriteBatch batch = new WriteBatch();
+            for (int key = 0; key < size; key++) {
+                batch.put(OTHER, bytes(db.snapshot().sequence() + "/" + key), bytes("v"));
+            }
+            db.write(batch);
+        }
+    }
+
+    private void deleteAll(Path path) throws IOException {
+        for (String name : files.isDirectory(path) ? files.list(path) : List.<String>of()) {
+            deleteAll(path.resolve(name));
+        }
+        files.delete(path);
+    }
+
+    /** The ledger is twice as large as the cache of its blocks, so only the order of the work can save reads. */
+    @Test
+    void allTablesTogetherReadTheLedgerAFewTimes() throws IOException {
+        try (BlockDb db = open()) {
+            tenants.create(db);
+            long before = ledgerBytes();
+            long read = files.segmentBytesRead();
+            tenants.write(db, 20, 1);
+            while (ledgerBytes() < 16 << 20) {
+                tenants.write(db, 10, 50);
+            }
+            Tenants.awaitScans(db);
+            assertRead("writing", read, 5, ledgerBytes() - before);
+        }
+
+        // As on a new member, each index and each proved table must read everything.
+        deleteAll(EngineFixture.ROOT.resolve("index"));
+        try (BlockDb db = open()) {
+            long read = files.segmentBytesRead();
+            Tenants.awaitScans(db);
+            assertRead("building", read, 5, ledgerBytes());
+            tenants.assertAnswers(db);
+
+            micros.addAndGet(Tenants.PERIOD.plusDays(1).toDays() * EngineFixture.DAY);
+            long size = ledgerBytes();
+            read = files.segmentBytesRead();
+            assertEquals(tenants.records(), db.retention().eraseDue());
+            assertRead("erasing", read, 10, size);
+        }
+    }
+
+    @Test
+    void quietTablesReadAndWriteNothing() throws IOException {
+        try (BlockDb db = open()) {
+            tenants.create(db);
+            tenants.write(db, 3, 50);
+            tenants.assertAnswers(db);
+            assertEquals(0, db.retention().eraseDue());
+        }
+        try (BlockDb db = open()) {
+            tenants.assertAnswers(db);
+            AtomicLong operations = new AtomicLong();
+            files.failWhen((operation, path, number) -> {
+                if (path.toString().matches(".*/index/(state-[^/]*|[0-9]+)(/.*)?")) {
+                    operations.incrementAndGet();
+                }
+                return false;
+            });
+            long before = ledgerBytes();
+            long read = files.segmentBytesRead();
+            writeOther(db, 100, 1000);
+            Tenants.awaitScans(db);
+            assertEquals(0, db.retention().eraseDue());
+            // The signer reads the new blocks once.
+            assertRead("the other table", read, 2, ledgerBytes() - before);
+            assertEquals(0, operations.get());
+        }
+    }
+
+    @Test
+    void afterACrashAQuietIndexReadsOnlyItsOwnBlocks() throws IOException {
+        long size;
+        try (BlockDb db = open()) {
+            tenants.create(db);
+            tenants.write(db, 3, 50);
+            writeOther(db, 200, 1000);
+            new Quiet(db).await();
+            size = ledgerBytes();
+            files = files.processCrashClone();
+        }
+        try (BlockDb db = open()) {
+            long read = files.segmentBytesReadHere();
+            tenants.write(db, 1, 50);
+            long bytes = files.segmentBytesReadHere() - read;
+            assertTrue(bytes < size / 10, "the first writes read " + bytes + " bytes of " + size);
+            tenants.assertAnswers(db);
+        }
+    }
+}

@@ -136,14 +136,14 @@ groups:
           description: "Free some space. Writes then resume without a restart."
 
       - alert: BlockDBDiskFullSoon
-        # The rate is measured over the last day. A newer database may only have grown by an initial import.
+        # BlockDBWarning tells from 14 days on. The rate leaves out bursts, such as an import.
         expr: blockdb_disk_left_seconds < 3 * 86400 and blockdb_disk_writable_bytes offset 1d
         for: 30m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} will refuse writes within days"
-          description: "In {{ $value | humanizeDuration }}, at the rate of the last day. GET /stats shows what uses the disk."
+          description: "In {{ $value | humanizeDuration }}, at the rate of the last days. GET /stats shows what uses the disk."
 
       - alert: BlockDBDiskFilling
         # The second window ends the alert when the growth stops, for example after an import.

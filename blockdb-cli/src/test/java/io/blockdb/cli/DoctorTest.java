@@ -17,6 +17,8 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 final class DoctorTest {
@@ -69,6 +71,16 @@ final class DoctorTest {
                 result.out());
         cli.run("erase", "--due").done();
         assertTrue(section(cli.run("doctor").done(), "Duties").matches("(?s).*\n  ✓ retention +off\\b.*"));
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void aLinkToTheLedgerIsAWarning() throws Exception {
+        cli.run("put", "k", "v").done();
+        Path ledger = cli.directory().resolve("ledger");
+        Files.createSymbolicLink(ledger, Files.move(ledger, temp.resolve("volume")));
+        String doctor = cli.run("doctor").done();
+        assertTrue(section(doctor, "Directory").matches("(?s).* ledger/ +is a symbolic link to .*"), doctor);
     }
 
     @Test

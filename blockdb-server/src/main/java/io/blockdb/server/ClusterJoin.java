@@ -93,6 +93,7 @@ final class ClusterJoin {
         }
         requireNoData(server.node().database(), address);
         requireSettings(address);
+        files.requireMovable(address);
         requireListening(address);
         LOG.info("Joining the cluster of {}", address);
         server.restart(() -> moveAside(address));

@@ -3,6 +3,7 @@ package io.blockdb.server;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.Volumes;
 import io.blockdb.io.WritableFile;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;
@@ -86,8 +87,18 @@ final class JoinFiles {
         return lock;
     }
 
+    /** Refuses a database that cannot be moved aside, because a part of it is a mount point or a symbolic link. */
+    void requireMovable(String address) throws IOException {
+        Volumes.requireMovable(
+                files,
+                root,
+                Stream.concat(DATABASE.stream(), Stream.of("raft")).toList(),
+                "To join, start a server with an empty data directory, an empty volume and --join " + address);
+    }
+
     /** Moves the own database aside and records the address. The caller holds the {@link #lock}. */
     void begin(String address) throws IOException {
+        requireMovable(address);
         files.createDirectories(aside);
         byte[] text = (address + "\n").getBytes(StandardCharsets.UTF_8);
         try (WritableFile file = files.create(moving)) {

@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a start makes of the files that a crash during {@code CLUSTERJOIN} has left. */
@@ -38,6 +40,16 @@ class JoinFilesTest {
         Files.move(root.resolve("raft/JOINING"), root.resolve("raft/MOVING"));
         Files.move(root.resolve("raft/before-join/keys"), root.resolve("keys"));
         assertUndone();
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void aLedgerOnAnotherVolumeIsRefusedBeforeTheFirstStep(@TempDir Path other, @TempDir Path volume)
+            throws IOException {
+        Files.createSymbolicLink(other.resolve("ledger"), volume);
+        IOException refused = assertThrows(IOException.class, () -> new JoinFiles(other).begin(ADDRESS));
+        assertTrue(String.valueOf(refused.getMessage()).endsWith("--join " + ADDRESS), refused::getMessage);
+        assertFalse(Files.exists(other.resolve("raft")));
     }
 
     @Test

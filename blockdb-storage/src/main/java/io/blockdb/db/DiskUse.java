@@ -1,5 +1,8 @@
 package io.blockdb.db;
 
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
 /**
  * How the disk space is used, and how long the rest will last. All sizes are in bytes.
  *
@@ -10,13 +13,13 @@ package io.blockdb.db;
  * @param tree size of the ledger tree's files, which receipts are made from
  * @param quarantine size of the data that recovery cut off or a repair replaced. The database never reads it; users may
  *     delete it
- * @param free free space that the file system reports for this user
+ * @param free free space that the file system reports for this user. If the ledger has a volume of its own, that of both
  * @param writable how much can be written before writes are refused, because the rest is reserved; 0 if they already
- *     are
+ *     are. With two volumes, how much ledger, index and tree together can grow until one of them is full
  * @param growthSince begin of the period over which growth was measured, in microseconds since the Unix epoch: about a
- *     day ago, or some days ago if the last day was uneven; 0 if no rate is known, because all data was written at once
- *     or within the last day
- * @param growthPerDay growth of ledger, index and tree per day in that period
+ *     day ago, or up to eight days ago if that gives a higher rate; 0 if no rate is known, because the data was written
+ *     in a few bursts or within the last day
+ * @param growthPerDay usual growth of ledger, index and tree per day in that period. A burst such as an import does not count
  */
 public record DiskUse(
         long ledger,
@@ -29,6 +32,9 @@ public record DiskUse(
         long growthSince,
         long growthPerDay) {
     private static final long SECONDS_PER_DAY = 24L * 60 * 60;
+
+    /** Time enough to order a disk, or to replace the members one after another. */
+    private static final int WARNING_DAYS = 14;
 
     /** Total size of the database. */
     public long total() {
@@ -52,5 +58,19 @@ public record DiskUse(
     /** Seconds until writes are refused, if the database keeps growing at this rate; -1 if it does not grow. */
     public long secondsLeft() {
         return growthPerDay <= 0 ? -1 : (long) ((double) writable / growthPerDay * SECONDS_PER_DAY);
+    }
+
+    /** Says when the disk will be full, if that is within 14 days. Null if it is later, or if writes are refused already. */
+    public @Nullable String warning() {
+        long days = secondsLeft() / SECONDS_PER_DAY;
+        if (secondsLeft() < 0 || writable == 0 || days >= WARNING_DAYS) {
+            return null;
+        }
+        return String.format(
+                Locale.ROOT,
+                "the disk will be full within %s: the database grows by %,d bytes a day, and %,d more can be written",
+                days == 0 ? "a day" : (days + 1) + " days",
+                growthPerDay,
+                writable);
     }
 }

@@ -8,11 +8,13 @@ import io.blockdb.io.AtomicOutputFile;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
+import io.blockdb.io.Volumes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * What an operator decides about the data directory of a stopped server. The server acts on it at its next start.
@@ -93,6 +95,7 @@ public final class MemberFiles {
      *
      * @return where they are now
      * @throws DatabaseInUseException if the server runs
+     * @throws IOException also if a part is a mount point or a symbolic link; nothing was changed then
      */
     public static Path giveUpHistory(Path root) throws IOException {
 
@@ -100,6 +103,12 @@ public final class MemberFiles {
             if (lock == null) {
                 throw new DatabaseInUseException("the database at " + root + " is in use; stop its server first");
             }
+            Volumes.requireMovable(
+                    DISK,
+                    root,
+                    Stream.concat(HISTORY.stream(), Stream.of("raft", "quarantine"))
+                            .toList(),
+                    "Keep this directory as it is, and start a server with an empty one and --join");
             Path part = root.resolve(UNFINISHED);
             DISK.createDirectories(part);
             DISK.syncDirectory(root.resolve("quarantine"));

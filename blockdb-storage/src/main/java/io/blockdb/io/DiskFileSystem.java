@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.channels.AsynchronousFileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -138,6 +139,50 @@ public final class DiskFileSystem implements FileSystem {
     public boolean isDirectory(Path path) throws IOException {
         BasicFileAttributes attributes = attributes(path);
         return attributes != null && attributes.isDirectory();
+    }
+
+    @Override
+    public boolean isSameVolume(Path one, Path other) throws IOException {
+        try {
+            // The number of the device takes one system call, and a file store the whole mount table.
+            return one.getFileSystem().supportedFileAttributeViews().contains("unix")
+                    ? Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"))
+                    : Files.getFileStore(one).equals(Files.getFileStore(other));
+        } catch (FileSystemException absentOrUnknown) {
+            // Windows names no file store for some drives that work well, such as those of subst.
+            return true;
+        }
+    }
+
+    @Override
+    public boolean isMountPoint(Path path) throws IOException {
+        if (!isDirectory(path)) {
+            return false;
+        }
+        Path real = Windows.IS_HOST ? path.toAbsolutePath().normalize() : path.toRealPath();
+        Path parent = real.getParent();
+        if (parent == null || !isSameVolume(real, parent)) {
+            return true;
+        }
+        // A bind mount may have the device of its parent. Only the table of Linux shows it, in its fifth field.
+        Path table = Path.of("/proc/self/mountinfo");
+        if (!Files.isReadable(table)) {
+            return false;
+        }
+        String escaped = real.toString()
+                .replace("\\", "\\134")
+                .replace(" ", "\\040")
+                .replace("\t", "\\011")
+                .replace("\n", "\\012");
+        return new String(Files.readAllBytes(table), StandardCharsets.UTF_8)
+                .lines()
+                .map(line -> line.split(" ", 6))
+                .anyMatch(fields -> fields.length > 4 && fields[4].equals(escaped));
+    }
+
+    @Override
+    public @Nullable Path linkTarget(Path path) throws IOException {
+        return Files.isSymbolicLink(path) ? path.resolveSibling(Files.readSymbolicLink(path)) : null;
     }
 
     @Override

@@ -67,6 +67,21 @@ public interface FileSystem {
     /** Whether there is a directory with this name. */
     boolean isDirectory(Path path) throws IOException;
 
+    /** Whether two paths share their free space, after following links. True if one does not exist, or the system does not say. */
+    default boolean isSameVolume(Path one, Path other) throws IOException {
+        return true;
+    }
+
+    /** Whether a volume, or a directory of one, is mounted at this path. */
+    default boolean isMountPoint(Path path) throws IOException {
+        return false;
+    }
+
+    /** Where a symbolic link leads, which need not exist; null if the path is no such link. */
+    default @Nullable Path linkTarget(Path path) throws IOException {
+        return null;
+    }
+
     /** Length of a file in bytes. */
     long size(Path file) throws IOException;
 

@@ -1,6 +1,7 @@
 package io.blockdb.ledger;
 
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.Volumes;
 import io.blockdb.proof.BlockHeader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -8,7 +9,8 @@ import java.util.List;
 
 /**
  * Prevents the ledger from filling the disk. Appends leave a reserve free, and the space that other components will
- * need. The free space is checked only once for many appends.
+ * need. The free space is checked only once for many appends. If the ledger has a volume of its own, the other one must
+ * have that room too, because it takes the index.
  *
  * <p>Threading: the committer only, unless a method says otherwise.
  */
@@ -21,6 +23,7 @@ final class DiskSpaceGuard {
 
     private final FileSystem fileSystem;
     private final Path directory;
+    private final Volumes volumes;
     private final long reserve;
 
     /** Number of bytes that may be appended before the free space is checked again. */
@@ -32,6 +35,7 @@ final class DiskSpaceGuard {
     DiskSpaceGuard(FileSystem fileSystem, Path directory, long reserve) {
         this.fileSystem = fileSystem;
         this.directory = directory;
+        this.volumes = new Volumes(fileSystem, directory.toAbsolutePath().resolveSibling(""), directory);
         this.reserve = reserve;
     }
 
@@ -47,7 +51,7 @@ final class DiskSpaceGuard {
      * <p>Threading: any thread.
      */
     long writable(long kept) throws IOException {
-        return Math.max(0, fileSystem.usableSpace(directory) - reserve - kept);
+        return Math.max(0, volumes.fullest().usable() - reserve - kept);
     }
 
     /** Number of bytes that may be written before the free space is checked again. */
@@ -106,10 +110,11 @@ final class DiskSpaceGuard {
      */
     void check(long needed, long tree) throws IOException {
         long kept = reserve + keptFree + tree;
-        long usable = fileSystem.usableSpace(directory, kept + needed);
+        Path fullest = volumes.areTwo() ? volumes.fullest().directory() : directory;
+        long usable = fileSystem.usableSpace(fullest, kept + needed);
         long free = usable - kept;
         if (free < needed) {
-            throw new DiskFullException(directory.toString(), needed, usable, kept);
+            throw new DiskFullException(fullest.toString(), needed, usable, kept);
         }
         allowance = needed + Math.min((free - needed) / 4, reserve / 8);
     }

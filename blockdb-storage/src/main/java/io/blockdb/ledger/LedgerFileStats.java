@@ -1,11 +1,13 @@
 package io.blockdb.ledger;
 
+import io.blockdb.base.BlockPlace;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.segments.SegmentFile;
 import io.blockdb.segments.ThinFileWriter;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,14 +37,6 @@ public final class LedgerFileStats {
         this.head = head;
     }
 
-    /**
-     * The growth of the ledger.
-     *
-     * @param sinceMicros start of the period: the time of its first block, in microseconds since the Unix epoch
-     * @param bytes growth in bytes since then
-     */
-    public record Growth(long sinceMicros, long bytes) {}
-
     /** Number of segments. */
     public long segments() {
         return pool.last();
@@ -50,7 +44,11 @@ public final class LedgerFileStats {
 
     /** Total size of all segments in bytes. */
     public long bytes() throws IOException {
-        return bytesFrom(1);
+        long size = 0;
+        for (long number = 1; number <= pool.last(); number++) {
+            size += fileSystem.size(path(number));
+        }
+        return size;
     }
 
     /** How many bytes a reader of all segments gets, with the zeros that thin files leave out. */
@@ -75,14 +73,6 @@ public final class LedgerFileStats {
     /** The sequence with which a segment begins; {@link Long#MAX_VALUE} after the last one. */
     public long firstSequence(long number) throws IOException {
         return number > pool.last() ? Long.MAX_VALUE : pool.header(number).firstSequence();
-    }
-
-    private long bytesFrom(long first) throws IOException {
-        long size = 0;
-        for (long number = first; number <= pool.last(); number++) {
-            size += fileSystem.size(path(number));
-        }
-        return size;
     }
 
     /**
@@ -114,22 +104,67 @@ public final class LedgerFileStats {
         return all == 0 ? 0 : (double) values / all;
     }
 
-    /**
-     * The growth of the ledger since about a given time. The period starts with the newest segment that existed then,
-     * or with the first block.
-     *
-     * @param micros the time, in microseconds since the Unix epoch
-     * @return null if there is no block
-     */
-    public @Nullable Growth growthSince(long micros) throws IOException {
+    /** The time of the first block, in microseconds since the Unix epoch; {@link Long#MAX_VALUE} if there is none. */
+    public long begunAt() throws IOException {
         LedgerPoint end = head.get();
-        if (end == null) {
-            return null;
+        return end == null ? Long.MAX_VALUE : begunAt(1, end);
+    }
+
+    /**
+     * How many bytes the blocks take that were written from one time to the next. A thin file counts evenly for all its
+     * blocks. The ledger must have a block.
+     *
+     * @param times in ascending order, in microseconds since the Unix epoch
+     * @return one number fewer than there are times
+     */
+    public long[] bytesBetween(long[] times) throws IOException {
+        LedgerPoint end = Objects.requireNonNull(head.get());
+        long[] bytes = new long[times.length - 1];
+        BlockPlace from = placeAt(times[0], end);
+        for (int i = 0; i < bytes.length; i++) {
+            BlockPlace to = placeAt(times[i + 1], end);
+            bytes[i] = storedBefore(to, end) - storedBefore(from, end);
+            for (long number = from.segment(); number < to.segment(); number++) {
+                bytes[i] += fileSystem.size(path(number));
+            }
+            from = to;
         }
-        long first = SegmentPool.lastSegment(end.place().segment(), number -> begunAt(number, end) <= micros);
-        // For the last segment only the written part counts, without the zeros ahead of it.
-        long bytes = bytesFrom(first) - bytesFrom(end.place().segment());
-        return new Growth(begunAt(first, end), bytes + end.place().offset());
+        return bytes;
+    }
+
+    /** The place of the first block that is not older than a time, or the end. */
+    private BlockPlace placeAt(long micros, LedgerPoint end) throws IOException {
+        if (end.timestamp() < micros) {
+            return end.place();
+        }
+        long number = SegmentPool.lastSegment(end.place().segment(), each -> begunAt(each, end) < micros);
+        long low = pool.header(number).firstHeight();
+        long high = number == end.place().segment()
+                ? end.blocks() - 1
+                : Math.min(end.blocks() - 1, pool.header(number + 1).firstHeight());
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            if (body(middle, end).header().timestamp() < micros) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return body(low, end).place();
+    }
+
+    private LedgerBlock body(long height, LedgerPoint end) throws IOException {
+        return new BlockLookup(pool, null).atHeight(end, height, SegmentReader::bodyAt);
+    }
+
+    /** The part of a segment's file that stands for the blocks before a place. */
+    private long storedBefore(BlockPlace place, LedgerPoint end) throws IOException {
+        if (place.segment() == end.place().segment()) {
+            return place.offset();
+        }
+        try (Segment segment = pool.acquire(place.segment())) {
+            return Math.round((double) place.offset() / segment.size() * fileSystem.size(segment.path()));
+        }
     }
 
     /** Time of a segment's first block. */

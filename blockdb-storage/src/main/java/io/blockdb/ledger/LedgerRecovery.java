@@ -160,7 +160,11 @@ final class LedgerRecovery {
         durable = Math.max(durable, signed.beyond(0));
         if (durable > 0) {
             throw new CorruptionException(
-                    "ledger/", 0, 0, "there is no segment, but " + durable + " blocks were known to be on disk");
+                    "ledger/",
+                    0,
+                    0,
+                    "there is no segment, but " + durable
+                            + " blocks were known to be on disk. If ledger/ has a volume of its own, is it mounted? Check that before any repair");
         }
         return uninitialized();
     }

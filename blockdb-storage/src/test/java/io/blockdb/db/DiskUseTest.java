@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,6 +12,7 @@ import io.blockdb.ledger.DiskFullException;
 import java.io.IOException;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,6 +28,8 @@ class DiskUseTest {
     private final Options options = Workload.options(disk, 5)
             .withEnvironment(new Environment(disk, clock::get, random::nextBytes))
             .withMemtableSizeLimit(1 << 20);
+
+    private int written;
 
     private static byte[] key(int number) {
         return ("key" + number).getBytes(UTF_8);
@@ -107,6 +111,47 @@ class DiskUseTest {
             long perDay = db.stats().disk().growthPerDay();
             assertTrue(perDay > 100_000 && perDay < 400_000, () -> "" + perDay);
         }
+    }
+
+    /** Writes a record every quarter of an hour, and hands each full hour to a check. */
+    private void trickle(BlockDb db, int hours, Consumer<DiskUse> check) throws IOException {
+        for (int quarter = 1; quarter <= 4 * hours; quarter++) {
+            clock.addAndGet(DAY / 96);
+            db.put(key(written++), value(1000));
+            if (quarter % 4 == 0) {
+                check.accept(db.stats().disk());
+            }
+        }
+    }
+
+    @Test
+    void aBurstAmongSteadyWritesNeitherRaisesNorHidesTheWarning() throws IOException {
+        long perDay = 96 * 1400;
+        try (BlockDb db = BlockDb.open(Workload.ROOT, options.withSegmentSize(256 << 10))) {
+            trickle(db, 48, use -> assertNull(use.warning()));
+            // The data of a month within two hours, as few large records and as many small ones.
+            for (int i = 0; i < 600; i++) {
+                clock.addAndGet(DAY / 12 / 600);
+                db.put(key(written++), value(i % 20 == 0 ? 100_000 : 1000));
+            }
+            disk.setUsableSpace(30 * perDay);
+            trickle(db, 5 * 24, use -> {
+                assertNull(use.warning(), use::toString);
+                assertTrue(Math.abs(use.growthPerDay() - perDay) < perDay / 3, use::toString);
+            });
+            disk.setUsableSpace(10 * perDay);
+            String warning = db.stats().disk().warning();
+            assertTrue(String.valueOf(warning).matches("the disk will be full within (8|9|10|11) days: .*"), warning);
+        }
+    }
+
+    @Test
+    void theWarningBeginsAtFourteenDaysAndEndsWithTheRoom() {
+        assertNull(new DiskUse(1, 1, 0, 0, 0, 9000, 1400, 1, 100).warning());
+        assertTrue(String.valueOf(new DiskUse(1, 1, 0, 0, 0, 9000, 1399, 1, 100).warning())
+                .contains("within 14 days"));
+        assertNull(new DiskUse(1, 1, 0, 0, 0, 9000, 0, 1, 100).warning());
+        assertNull(new DiskUse(1, 1, 0, 0, 0, 9000, 1, 0, 0).warning());
     }
 
     @Test

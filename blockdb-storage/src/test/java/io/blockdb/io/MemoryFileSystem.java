@@ -100,6 +100,8 @@ public final class MemoryFileSystem implements FileSystem {
     private final Faults faults = new Faults();
     private final Set<MemoryHandle> open = new LinkedHashSet<>();
     private long capacity = UNLIMITED;
+    private @Nullable Path mount;
+    private long usableInMount;
     private boolean readOnly;
     private boolean failedSyncMarksClean;
     private boolean linkable = true;
@@ -548,7 +550,27 @@ public final class MemoryFileSystem implements FileSystem {
     @Override
     public synchronized long usableSpace(Path path) throws IOException {
         begin(Operation.USABLE_SPACE, path);
-        return Math.max(0, capacity - tree.used());
+        return isMounted(path) ? usableInMount : Math.max(0, capacity - tree.used());
+    }
+
+    /** Makes a directory a volume of its own, which always reports this free space. Clones do not have it. */
+    public synchronized void mount(Path directory, long usable) {
+        mount = directory;
+        usableInMount = usable;
+    }
+
+    private boolean isMounted(Path path) {
+        return mount != null && path.startsWith(mount);
+    }
+
+    @Override
+    public synchronized boolean isSameVolume(Path one, Path other) {
+        return isMounted(one) == isMounted(other);
+    }
+
+    @Override
+    public synchronized boolean isMountPoint(Path path) {
+        return path.equals(mount);
     }
 
     @Override

@@ -43,6 +43,13 @@ final class DatabaseFindings {
                     .ifPresent(cut -> database.add(
                             "shards", "all answer, at cut " + cut + "; 'cluster status' shows each of them"));
             database.opened(statistics);
+            // A server says it in its health.
+            String filling = source.directory() == null
+                    ? null
+                    : statistics.stats().disk().warning();
+            if (filling != null) {
+                database.findings.add(Finding.warning(SECTION, "growth", filling, "make room; see docs/growth.md"));
+            }
         } catch (NoDatabaseException e) {
             database.findings.add(Finding.warning(
                     SECTION, "state", "there is no database", "put a key, or name another directory with --data-dir"));

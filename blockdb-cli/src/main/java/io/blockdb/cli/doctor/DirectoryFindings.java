@@ -1,6 +1,8 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.io.Environment;
+import io.blockdb.io.Volumes;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import java.io.IOException;
@@ -49,8 +51,9 @@ final class DirectoryFindings {
         }
         try {
             FileStore store = Files.getFileStore(existing);
-            space(store);
-            fileSystem(store, existing);
+            space("disk", store);
+            fileSystem("file system", store, existing);
+            ledgerVolume();
         } catch (IOException e) {
             findings.add(Finding.problem(
                     SECTION, "file system", ErrorReport.text(e), "check that the disk is mounted and readable"));
@@ -75,39 +78,56 @@ final class DirectoryFindings {
         }
     }
 
-    private void space(FileStore store) throws IOException {
+    private void ledgerVolume() throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return;
+        }
+        Volumes volumes = Volumes.of(Environment.system().fileSystem(), directory);
+        Path target = volumes.fileSystem().linkTarget(volumes.ledger());
+        if (target != null) {
+            findings.add(Finding.warning(
+                    SECTION,
+                    "ledger/",
+                    "is a symbolic link to " + target + ", so a copy of the data directory would write to this ledger",
+                    "mount the volume at ledger/ instead"));
+        }
+        if (volumes.areTwo()) {
+            FileStore store = Files.getFileStore(volumes.ledger());
+            space("ledger's disk", store);
+            fileSystem("its file system", store, volumes.ledger());
+        }
+    }
+
+    private void space(String name, FileStore store) throws IOException {
         long usable = store.getUsableSpace();
         String text = Sizes.format(usable) + " free of " + Sizes.format(store.getTotalSpace());
         if (usable < SPACE_WANTED) {
             findings.add(Finding.warning(
-                    SECTION, "disk", text, "free some space: writes are refused before the disk is" + " full"));
+                    SECTION, name, text, "free some space: writes are refused before the disk is" + " full"));
         } else {
-            add("disk", text);
+            add(name, text);
         }
     }
 
-    private void fileSystem(FileStore store, Path existing) throws IOException {
+    private void fileSystem(String name, FileStore store, Path existing) throws IOException {
         String type = store.type();
         String options = mountOptions(existing);
         String text = type + (options == null ? "" : ", mounted " + options);
         List<String> set = List.of((options == null ? "" : options).split("[, ]"));
         if (IN_MEMORY.contains(type)) {
-            findings.add(Finding.warning(
-                    SECTION, "file system", text, "use a disk if the data must survive a power" + " failure"));
+            findings.add(
+                    Finding.warning(SECTION, name, text, "use a disk if the data must survive a power" + " failure"));
         } else if (REMOTE.contains(type)) {
             findings.add(Finding.warning(
-                    SECTION, "file system", text, "use a local disk: locks and syncs over a network are not reliable"));
+                    SECTION, name, text, "use a local disk: locks and syncs over a network are not reliable"));
         } else if (set.contains("nobarrier") || set.contains("barrier=0")) {
             findings.add(Finding.problem(
-                    SECTION, "file system", text, "mount with barriers: without them a sync does not reach the disk"));
+                    SECTION, name, text, "mount with barriers: without them a sync does not reach the disk"));
         } else if (set.contains("data=writeback")) {
             findings.add(Finding.warning(
-                    SECTION,
-                    "file system",
-                    text,
-                    "mount with data=ordered: after a crash new files may hold old bytes"));
+                    SECTION, name, text, "mount with data=ordered: after a crash new files may hold old bytes"));
         } else {
-            add("file system", text);
+            add(name, text);
         }
     }
 

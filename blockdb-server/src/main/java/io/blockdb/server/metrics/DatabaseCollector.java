@@ -396,14 +396,17 @@ final class DatabaseCollector implements MultiCollector {
     }
 
     private static void room(MetricFamilies families, DiskUse disk) {
-        families.gauge("blockdb_disk_free_bytes", "Free space in the file system.", disk.free())
+        families.gauge(
+                        "blockdb_disk_free_bytes",
+                        "Free space in the file system; in both if the ledger has its own.",
+                        disk.free())
                 .gauge(
                         "blockdb_disk_writable_bytes",
                         "Bytes that can be written before writes are refused. The rest of the free space is reserved.",
                         disk.writable())
                 .gauge(
                         "blockdb_disk_growth_bytes_per_second",
-                        "Growth of ledger, index and tree, over about the last day.",
+                        "Usual growth of ledger, index and tree in the last days, without bursts.",
                         disk.growthPerDay() / SECONDS_PER_DAY)
                 .gauge(
                         "blockdb_disk_left_seconds",

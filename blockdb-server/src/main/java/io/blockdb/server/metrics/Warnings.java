@@ -64,6 +64,10 @@ public final class Warnings {
         if (clock != null) {
             all.put("clock", clock);
         }
+        String filling = stats == null ? null : stats.disk().warning();
+        if (filling != null) {
+            all.put("disk_filling", filling + ". Make room: docs/growth.md has the ways");
+        }
         return all;
     }
 

@@ -1,6 +1,7 @@
 package io.blockdb.server.node;
 
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.Volumes;
 import io.blockdb.io.WritableFile;
 import io.blockdb.ledger.DiskFullException;
 import java.io.IOException;
@@ -16,23 +17,29 @@ final class DiskProbe {
     private static final int LENGTH = 4 << 10;
 
     private final FileSystem fileSystem;
-    private final Path directory;
+    private final Volumes volumes;
     private final long room;
 
     /** @param room how many bytes must be free to open the database */
     DiskProbe(FileSystem fileSystem, Path directory, long room) {
         this.fileSystem = fileSystem;
-        this.directory = directory;
+        this.volumes = Volumes.of(fileSystem, directory);
         this.room = room;
     }
 
     /**
-     * Writes a little, syncs it and deletes it again.
+     * Writes a little, syncs it and deletes it again, on each volume of the database.
      *
      * @throws DiskFullException if there is too little room
      * @throws IOException if the disk does not accept the write
      */
     void check() throws IOException {
+        for (Path directory : volumes.directories()) {
+            check(directory);
+        }
+    }
+
+    private void check(Path directory) throws IOException {
         long usable = fileSystem.usableSpace(directory);
         if (usable < room) {
             throw new DiskFullException(directory.toString(), usable, room);

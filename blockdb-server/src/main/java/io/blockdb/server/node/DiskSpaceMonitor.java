@@ -1,6 +1,8 @@
 package io.blockdb.server.node;
 
+import io.blockdb.db.DiskUse;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.Volumes;
 import io.blockdb.ledger.DiskFullException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -9,7 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Refuses clients' writes while the free space is below a watermark. The watermark is higher than the engine's own reserve, so the
- * server still has room for what it writes itself: checkpoints and records of erasures.
+ * server still has room for what it writes itself: checkpoints and records of erasures. If the ledger has a volume of
+ * its own, the watermark holds for both.
  *
  * <p>Threading: any thread.
  */
@@ -17,24 +20,31 @@ final class DiskSpaceMonitor {
     /** How long a measured free space is used. Measuring takes microseconds, too much for each write. */
     private static final long SEEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final FileSystem fileSystem;
-    private final Path directory;
+    private final Volumes volumes;
     private final long watermark;
 
     /** When the free space was last measured. */
     private final AtomicLong looked = new AtomicLong(System.nanoTime() - SEEN_NANOS);
 
-    private volatile long usable = Long.MAX_VALUE;
+    private volatile Volumes.Space fullest;
 
     DiskSpaceMonitor(FileSystem fileSystem, Path directory, long watermark) {
-        this.fileSystem = fileSystem;
-        this.directory = directory;
+        this.volumes = Volumes.of(fileSystem, directory);
+        this.fullest = new Volumes.Space(directory, Long.MAX_VALUE);
         this.watermark = watermark;
     }
 
     /** Writes are refused below this number of free bytes; 0 if they never are. */
     long watermark() {
         return watermark;
+    }
+
+    /** The engine's figures, without the space that the watermark keeps free. */
+    DiskUse above(DiskUse use) throws IOException {
+        return use.above(
+                volumes.areTwo()
+                        ? use.free() - volumes.growthLeft(use.ledger(), use.index() + use.tree(), watermark)
+                        : watermark);
     }
 
     /**
@@ -48,12 +58,12 @@ final class DiskSpaceMonitor {
         }
         long now = System.nanoTime();
         long before = looked.get();
-        if ((now - before >= SEEN_NANOS || usable < watermark) && looked.compareAndSet(before, now)) {
-            usable = fileSystem.usableSpace(directory);
+        if ((now - before >= SEEN_NANOS || fullest.usable() < watermark) && looked.compareAndSet(before, now)) {
+            fullest = volumes.fullest();
         }
-        long seen = usable;
-        if (seen < watermark) {
-            throw new DiskFullException(directory.toString(), seen, watermark);
+        Volumes.Space seen = fullest;
+        if (seen.usable() < watermark) {
+            throw new DiskFullException(seen.directory().toString(), seen.usable(), watermark);
         }
     }
 }

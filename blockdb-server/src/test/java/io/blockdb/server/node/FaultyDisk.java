@@ -26,6 +26,7 @@ public final class FaultyDisk implements FileSystem {
     private final FileSystem real = new DiskFileSystem();
     private volatile Rule rule = (operation, file) -> false;
     private volatile long usable = -1;
+    private volatile long usableForLedger = -1;
     private volatile CompletableFuture<?> syncs = CompletableFuture.completedFuture(null);
     private volatile @Nullable CountDownLatch gate;
 
@@ -67,6 +68,11 @@ public final class FaultyDisk implements FileSystem {
     /** What is said to be free; -1: what is. */
     public void setUsable(long bytes) {
         usable = bytes;
+    }
+
+    /** From now on {@code ledger/} is a volume of its own, with this free space. */
+    public void setUsableForLedger(long bytes) {
+        usableForLedger = bytes;
     }
 
     /** From now on whoever opens a file for reading waits. */
@@ -233,8 +239,17 @@ public final class FaultyDisk implements FileSystem {
 
     @Override
     public long usableSpace(Path path) throws IOException {
-        long said = usable;
+        long said = isOnLedgerVolume(path) ? usableForLedger : usable;
         return said < 0 ? real.usableSpace(path) : said;
+    }
+
+    private boolean isOnLedgerVolume(Path path) {
+        return usableForLedger >= 0 && path.endsWith("ledger");
+    }
+
+    @Override
+    public boolean isSameVolume(Path one, Path other) {
+        return isOnLedgerVolume(one) == isOnLedgerVolume(other);
     }
 
     @Override

@@ -36,7 +36,8 @@ import org.slf4j.LoggerFactory;
  *   LOCK         locked while a process has the directory open for writing; never read, since closing any handle of a
  *                file drops the process's POSIX locks on it
  *   OWNER        process id and host of the lock holder, for error messages
- *   ledger/      segments and the record of the last clean close; not replaceable
+ *   ledger/      segments and the record of the last clean close; not replaceable. As a mount point or a symbolic
+ *                link it has a LOCK of its own, because a second data directory may then lead to the same files
  *   keys/        signing keys, readable only by their owner, and the newest signed checkpoint; not replaceable
  *   index/       manifest and SSTables; derived from the ledger
  *   tree/        the ledger tree; derived from the ledger
@@ -70,6 +71,10 @@ public final class DataDirectory implements Closeable {
     private static final String KEYS = "keys";
     private static final String TREE = "tree";
     private static final String QUARANTINE = "quarantine";
+
+    /** The top of a new volume has it. */
+    private static final String LOST_AND_FOUND = "lost+found";
+
     private static final Pattern SEGMENT = Pattern.compile("[0-9]{10}\\.seg");
     private static final Set<String> OURS = Set.of(
             LOCK,
@@ -97,6 +102,7 @@ public final class DataDirectory implements Closeable {
     private final Path root;
     private final boolean readOnly;
     private FileSystem.@Nullable Lock lock;
+    private FileSystem.@Nullable Lock ledgerLock;
 
     private DataDirectory(FileSystem fileSystem, Path root, boolean readOnly, FileSystem.@Nullable Lock lock) {
         this.fileSystem = fileSystem;
@@ -129,7 +135,9 @@ public final class DataDirectory implements Closeable {
         }
         DataDirectory directory = new DataDirectory(fileSystem, root, false, lock);
         try {
+            directory.checkLedgerLink();
             directory.createSubdirectories(born);
+            directory.lockLedger(born);
             directory.writeOwner();
             return directory;
         } catch (IOException | RuntimeException | Error e) {
@@ -206,7 +214,7 @@ public final class DataDirectory implements Closeable {
     /** Whether the directory contains a database. Throws if it contains other files instead. */
     private static boolean holdsDatabase(FileSystem fileSystem, Path root) throws IOException {
         List<String> names = new ArrayList<>(fileSystem.list(root));
-        names.remove("lost+found"); // The top of a new volume has it.
+        names.remove(LOST_AND_FOUND);
         if (names.contains(RESTORING) || names.contains(RESTORED)) {
             throw new NotADatabaseException(
                     root
@@ -232,7 +240,7 @@ public final class DataDirectory implements Closeable {
             // database.
             for (String name : names) {
                 Path path = root.resolve(name);
-                if (!fileSystem.isDirectory(path) || !fileSystem.list(path).isEmpty()) {
+                if (!fileSystem.isDirectory(path) || !Set.of(LOST_AND_FOUND).containsAll(fileSystem.list(path))) {
                     foreign.add(name);
                 }
             }
@@ -348,6 +356,41 @@ public final class DataDirectory implements Closeable {
         }
     }
 
+    private void checkLedgerLink() throws IOException {
+        Path target = fileSystem.linkTarget(ledger());
+        if (target == null) {
+            return;
+        }
+        if (!fileSystem.exists(ledger())) {
+            throw new IOException(
+                    ledger() + " is a symbolic link to " + target + ", which does not exist. Is its volume mounted?");
+        }
+        LOG.warn(
+                "{} is a symbolic link to {}. A copy of the data directory keeps the link, so its writes would go to this"
+                        + " ledger. Mount the volume at ledger/ instead",
+                ledger(),
+                target);
+    }
+
+    /** Keeps out a writer that reaches the same ledger through another data directory. */
+    private void lockLedger(boolean born) throws IOException {
+        Path target = fileSystem.linkTarget(ledger());
+        if (target == null && !fileSystem.isMountPoint(ledger())) {
+            return;
+        }
+        if (born && fileSystem.list(ledger()).stream().noneMatch(SEGMENT.asMatchPredicate())) {
+            return; // The wrong volume may be mounted. The open will refuse, and must leave it as it is.
+        }
+        // A link may lead into another data directory, whose writer holds only the lock of that directory.
+        boolean ofAnother = target != null && target.endsWith(LEDGER) && fileSystem.exists(target.resolveSibling(LOCK));
+        Path file = target != null && ofAnother ? target.resolveSibling(LOCK) : ledger().resolve(LOCK);
+        ledgerLock = fileSystem.lock(file, false);
+        if (ledgerLock == null) {
+            throw new DatabaseInUseException("the ledger at " + ledger() + " is in use through another data directory,"
+                    + " which has locked " + file + "; only one process may write to it");
+        }
+    }
+
     private void writeOwner() throws IOException {
         Path owner = root.resolve(OWNER);
         if (fileSystem.exists(owner)) {
@@ -424,11 +467,14 @@ public final class DataDirectory implements Closeable {
     @Override
     public void close() throws IOException {
         FileSystem.Lock held = lock;
+        FileSystem.Lock ofLedger = ledgerLock;
         lock = null;
+        ledgerLock = null;
         if (held == null) {
             return;
         }
-        try (held) {
+        try (held;
+                ofLedger) {
             if (!readOnly) {
                 fileSystem.delete(root.resolve(OWNER));
             }

@@ -1,23 +1,26 @@
 package io.blockdb.db.state;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.CorruptionException;
-import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.DiskUse;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.FileSystem;
-import io.blockdb.ledger.Ledger;
-import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.io.Volumes;
 import io.blockdb.ledger.LedgerFileStats;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Computes {@link DiskUse}. The share of the values takes longer than reading file sizes, so it is kept until the
- * ledger has grown by a sixteenth.
+ * ledger has grown by a sixteenth. The rate of growth is kept for ten minutes.
+ *
+ * <p>The rate is the median of the eighths of a period. So an import or a load test, which fills few of them, is no rate.
  *
  * <p>Threading: any thread.
  */
@@ -25,20 +28,28 @@ final class DiskUseReader {
     private static final Logger LOG = LoggerFactory.getLogger(DiskUseReader.class);
     private static final long MICROS_PER_DAY = 24L * 60 * 60 * 1_000_000;
 
-    /**
-     * Growth is measured over the last day. If that day was uneven, it is measured over more days, since many databases
-     * are filled once a day.
-     */
+    /** Growth is measured over each of these numbers of days, since many databases are filled once a day. The higher rate counts. */
     private static final int[] DAYS = {1, 8};
 
-    /** Growth counts as even if each half of the period has at least this part of the writes. */
-    private static final double LEAST_PART = 0.1;
+    private static final int SLICES = 8;
+    private static final long GROWTH_KEPT_MICROS = 10L * 60 * 1_000_000;
 
     private final DataDirectory directory;
     private final FileSystem fileSystem;
     private final LedgerState state;
 
     private volatile ValueShare share = new ValueShare(0, 0);
+
+    @GuardedBy("this")
+    private @Nullable Growth growth;
+
+    /**
+     * The rate at which the ledger grows.
+     *
+     * @param measuredAt in microseconds since the Unix epoch, as {@code since}
+     * @param since begin of the period; 0 if no rate is known
+     */
+    private record Growth(long measuredAt, long since, double bytesPerDay) {}
 
     /** The share of the values, and the size that the ledger had when it was computed. */
     private record ValueShare(long ledgerBytes, double share) {}
@@ -59,16 +70,19 @@ final class DiskUseReader {
         long perDay = 0;
         try {
             values = Math.round(ledger * valueShare(survey, ledger));
-            LedgerFileStats.Growth growth = steadyGrowth(survey, nowMicros);
-            if (growth != null) {
-                since = growth.sinceMicros();
-                double withIndex = (double) (ledger + indexBytes + tree) / ledger;
-                perDay = Math.round(growth.bytes() * withIndex * MICROS_PER_DAY / (nowMicros - since));
-            }
+            Growth steady = growth(survey, nowMicros);
+            since = steady.since();
+            perDay = Math.round(steady.bytesPerDay() * (ledger + indexBytes + tree) / Math.max(1, ledger));
         } catch (CorruptionException e) {
             // The other figures of a damaged ledger are still useful. Reads that need the damaged part report it, and
             // so does verify.
             LOG.debug("the growth of the ledger is unknown: {}", e.toString());
+        }
+        Volumes volumes = Volumes.of(fileSystem, directory.root());
+        long writable = state.writableBytes();
+        if (writable > 0 && volumes.areTwo()) {
+            long kept = volumes.fullest().usable() - writable;
+            writable = volumes.growthLeft(ledger, indexBytes + tree, kept);
         }
         return new DiskUse(
                 ledger,
@@ -76,49 +90,41 @@ final class DiskUseReader {
                 indexBytes,
                 tree,
                 bytesIn(directory.quarantine()),
-                fileSystem.usableSpace(directory.root()),
-                state.writableBytes(),
+                volumes.usable(),
+                writable,
                 since,
                 perDay);
     }
 
-    /**
-     * The recent growth of the ledger. Null if there is no steady rate: the ledger is younger than a day, or a single
-     * import filled it.
-     */
-    private LedgerFileStats.@Nullable Growth steadyGrowth(LedgerFileStats survey, long nowMicros) throws IOException {
-        for (int days : DAYS) {
-            long begin = nowMicros - days * MICROS_PER_DAY;
-            LedgerFileStats.Growth growth = survey.growthSince(begin);
-            if (growth == null || nowMicros - growth.sinceMicros() < MICROS_PER_DAY) {
-                return null;
-            }
-            long since = Math.max(begin, growth.sinceMicros());
-            long before = entriesBefore(since);
-            double written = entriesBefore(Long.MAX_VALUE) - before;
-            double early = (entriesBefore(since + (nowMicros - since) / 2) - before) / written;
-            if (early >= LEAST_PART && early <= 1 - LEAST_PART) {
-                return growth;
-            }
+    private synchronized Growth growth(LedgerFileStats survey, long nowMicros) throws IOException {
+        Growth known = growth;
+        if (known == null || Math.abs(nowMicros - known.measuredAt()) >= GROWTH_KEPT_MICROS) {
+            known = measureGrowth(survey, nowMicros);
+            growth = known;
         }
-        return null;
+        return known;
     }
 
-    /** Number of entries written before a time. */
-    private long entriesBefore(long micros) throws IOException {
-        Ledger ledger = state.ledger();
-        LedgerPoint head = ledger.head();
-        long low = 0;
-        long high = head == null ? 0 : head.entries();
-        while (low < high && micros != Long.MAX_VALUE) {
-            LedgerBlock block = ledger.bodyOfSequence((low + high) >>> 1);
-            if (block.header().timestamp() < micros) {
-                low = block.header().firstSequence() + block.entryCount();
-            } else {
-                high = block.header().firstSequence();
+    /** No rate is known while the ledger is younger than a day, or if it was written to only in a few bursts. */
+    private static Growth measureGrowth(LedgerFileStats survey, long nowMicros) throws IOException {
+        Growth highest = new Growth(nowMicros, 0, 0);
+        long begun = survey.begunAt();
+        if (begun > nowMicros - MICROS_PER_DAY) {
+            return highest;
+        }
+        for (int days : DAYS) {
+            long since = Math.max(begun, nowMicros - days * MICROS_PER_DAY);
+            long slice = (nowMicros - since) / SLICES;
+            long[] bytes = survey.bytesBetween(LongStream.rangeClosed(0, SLICES)
+                    .map(i -> since + i * slice)
+                    .toArray());
+            Arrays.sort(bytes);
+            double perDay = (bytes[SLICES / 2 - 1] + bytes[SLICES / 2]) / 2.0 * MICROS_PER_DAY / slice;
+            if (perDay > highest.bytesPerDay()) {
+                highest = new Growth(nowMicros, since, perDay);
             }
         }
-        return high;
+        return highest;
     }
 
     private double valueShare(LedgerFileStats survey, long ledgerBytes) throws IOException {

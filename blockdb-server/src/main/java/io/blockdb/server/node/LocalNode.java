@@ -97,7 +97,7 @@ abstract class LocalNode implements Node {
     @Override
     public Stats stats() throws IOException {
         Stats stats = database().stats();
-        return stats.withDisk(stats.disk().above(disk.watermark()));
+        return stats.withDisk(disk.above(stats.disk()));
     }
 
     /** What a database that takes writes can do now: there may be no room. */

@@ -326,7 +326,9 @@ class BulkErasureTest {
                 .count();
         Set<Path> opened = ConcurrentHashMap.newKeySet();
         crashed.failWhen((operation, path, number) -> {
-            if (operation == MemoryFileSystem.Operation.OPEN_READ && isSstable(path)) {
+            boolean opens =
+                    operation == MemoryFileSystem.Operation.OPEN_READ || operation == MemoryFileSystem.Operation.MAP;
+            if (opens && isSstable(path)) {
                 opened.add(path);
             }
             return false;

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 final class BlockLookup {
+    /** {@link #bodiesFrom} ends before its frames get longer than this. */
+    private static final int READ_AHEAD_BYTES_MAX = 64 << 10;
+
     private final SegmentPool pool;
 
     /** Where the ledger is damaged, or null. */
@@ -57,6 +60,45 @@ final class BlockLookup {
                 offset += body.frameLength();
             }
             return bodies;
+        }
+    }
+
+    /**
+     * Reads the body of the block that contains {@code first}, and those after it up to the one that contains {@code
+     * last}. It stops early after many bytes, at the end of the segment, and before a block that cannot be read.
+     */
+    List<LedgerBlock> bodiesFrom(@Nullable LedgerPoint head, long first, long last) throws IOException {
+        long entries = head == null ? 0 : head.entries();
+        checkBelow("sequence", first, entries);
+        try (Segment segment = pool.acquire(pool.segmentOfSequence(first))) {
+            SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
+            long begin = reader.find(pool.frames().checked(reader, Long.MAX_VALUE, first), Long.MAX_VALUE, first);
+            List<LedgerBlock> bodies = new ArrayList<>();
+            for (LedgerBlock body = reader.bodyAt(begin); body != null; ) {
+                bodies.add(body);
+                body = body.holds(Math.max(first, Math.min(last, entries - 1)))
+                        ? null
+                        : bodyAfter(body, reader, begin + READ_AHEAD_BYTES_MAX);
+            }
+            return bodies;
+        }
+    }
+
+    /** The body of the next block if its frame ends before an offset of the same segment; otherwise null. */
+    private static @Nullable LedgerBlock bodyAfter(LedgerBlock block, SegmentReader reader, long end) {
+        long offset = block.place().offset() + block.frameLength();
+        try {
+            if (offset >= end
+                    || reader.kindAt(offset) != SegmentReader.Kind.BLOCK
+                    || offset + reader.headAt(offset).frameLength() > end) {
+                return null;
+            }
+            LedgerBlock next = reader.bodyAt(offset);
+            boolean follows = next.header().height() == block.header().height() + 1
+                    && next.header().firstSequence() == block.header().firstSequence() + block.entryCount();
+            return follows ? next : null;
+        } catch (IOException unreadable) {
+            return null; // Whoever needs that block gets the failure then.
         }
     }
 

@@ -440,6 +440,11 @@ public final class Ledger implements AutoCloseable {
         return lookup.bodiesUpTo(head, sequence);
     }
 
+    /** As {@link #bodyOfSequence}, before some of the blocks up to the one that contains {@code last}. */
+    public List<LedgerBlock> bodiesFrom(long sequence, long last) throws IOException {
+        return lookup.bodiesFrom(head, sequence, last);
+    }
+
     /** Reads the block at a location. */
     public LedgerBlock blockAt(BlockPlace place) throws IOException {
         try (Segment segment = pool.acquire(place.segment())) {
@@ -550,8 +555,7 @@ public final class Ledger implements AutoCloseable {
     public Map<Long, CorruptionException> eraseValues(SortedSet<Long> sequences) throws IOException {
         last.checkAppendable();
         try (ValueEraser eraser = new ValueEraser(environment.fileSystem(), directory, erasedSpace)) {
-            LedgerPoint end = head;
-            return eraser.erase(sequences, end == null ? 0 : end.entries(), this::blockOfSequence, last::syncErased);
+            return eraser.erase(sequences, head, this::bodiesFrom, last::syncErased);
         }
     }
 

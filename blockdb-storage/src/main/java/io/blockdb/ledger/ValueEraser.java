@@ -1,6 +1,7 @@
 package io.blockdb.ledger;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.WritableFile;
 import io.blockdb.segments.ErasedSpace;
@@ -9,7 +10,10 @@ import io.blockdb.segments.ThinFileWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedSet;
@@ -25,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 final class ValueEraser implements Closeable {
+    /** The blocks of values that are less than this many entries apart are read together. */
+    private static final int NEAR = 128;
+
     private final FileSystem fileSystem;
     private final Path directory;
     private final ErasedSpace space;
@@ -32,10 +39,10 @@ final class ValueEraser implements Closeable {
     private @Nullable WritableFile file;
     private @Nullable SegmentFile layout;
 
-    /** Finds the block that contains a sequence number. */
+    /** As {@link Ledger#bodiesFrom}. */
     @FunctionalInterface
     interface Blocks {
-        LedgerBlock of(long sequence) throws IOException;
+        List<LedgerBlock> from(long sequence, long last) throws IOException;
     }
 
     /** Makes the writes to a segment durable. */
@@ -53,12 +60,14 @@ final class ValueEraser implements Closeable {
     /**
      * See {@link Ledger#eraseValues}. Each block is read once, and each segment synced once.
      *
-     * @param entries number of entries in the ledger
+     * @param head the end of the ledger
      */
-    Map<Long, CorruptionException> erase(SortedSet<Long> sequences, long entries, Blocks blocks, SegmentSyncer syncer)
+    Map<Long, CorruptionException> erase(
+            SortedSet<Long> sequences, @Nullable LedgerPoint head, Blocks blocks, SegmentSyncer syncer)
             throws IOException {
         Map<Long, CorruptionException> notFound = new HashMap<>();
-        LedgerBlock block = null;
+        long entries = head == null ? 0 : head.entries();
+        Deque<LedgerBlock> read = new ArrayDeque<>();
         for (long sequence : sequences) {
             try {
                 if (sequence < 0 || sequence >= entries) {
@@ -69,9 +78,14 @@ final class ValueEraser implements Closeable {
                             "an entry of _erasures names sequence " + sequence + ", but the ledger has only "
                                     + entries);
                 }
-                if (block == null || !block.holds(sequence)) {
-                    block = blocks.of(sequence);
+                while (!read.isEmpty() && !read.getFirst().holds(sequence)) {
+                    read.removeFirst();
                 }
+                if (read.isEmpty()) {
+                    read.addAll(blocks.from(
+                            sequence, sequences.headSet(sequence + NEAR).last()));
+                }
+                LedgerBlock block = read.getFirst();
                 int index = (int) (sequence - block.header().firstSequence());
                 ValueLocation place = block.erasablePlace(index);
                 byte[] erased = block.erasedFrame(index);

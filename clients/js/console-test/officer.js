@@ -112,6 +112,24 @@ test("an erasure shows what it removes, and where the value may still be", async
   );
   assert.doesNotMatch(await textOf(page), /Basel|Bern|Chur/);
 
+  // Of a long history, the server erases in one call.
+  for (let n = 0; n < 230; n++) {
+    await server.admin.put("p2", `note ${n}`, { table });
+  }
+  await visit(page, "record?table=patients&key=p2");
+  for (const [which, report] of /** @type {const} */ ([
+    ["older", /erased 229 values\. The record still has 1 value/],
+    ["all", /erased 1 value\. It knows of no copy/],
+  ])) {
+    await press(page, "Erase a value");
+    await page.locator("dialog select").selectOption(which);
+    await byKeyboard(page, "Reason", "request 19");
+    assert.match(await dialogOf(page), /This erases all values.*, as the record is when you confirm/);
+    await press(page, "Yes, erase for ever");
+    assert.match(await dialogOf(page), report);
+    await page.keyboard.press("Escape");
+  }
+
   await visit(page, "record?table=invoices&key=acme/2026-06/INV-2183");
   await press(page, "Erase a value");
   assert.match(await dialogOf(page), /no value to erase This table keeps each value for 10 years/);

@@ -124,6 +124,22 @@ def test_an_erased_value(db: Client, name: str) -> None:
     assert [entry.state for entry in db.scan(table=name, verify=False)] == ["present", "erased"]
 
 
+def test_the_revisions_of_a_record_are_erased(db: Client, name: str) -> None:
+    db.create_table(name, policy="versioned", erasable=True)
+    db.put("k", "first", table=name)
+    nothing = db.erase_revisions("k", table=name, revisions="older", reason="test")
+    assert nothing == blockdb.ErasedRevisions(erased=0, remaining=1, last=None)
+    db.put("k", "second", table=name)
+    db.put("k", "newest", table=name)
+    with pytest.raises(blockdb.NotFoundError):
+        db.erase_revisions("other", table=name, revisions="all", reason="test")
+    older = db.erase_revisions("k", table=name, revisions="older", reason="test")
+    assert (older.erased, older.remaining, found(older.last).pending) == (2, 1, False)
+    assert [entry.state for entry in db.history("k", table=name)] == ["erased", "erased", "present"]
+    everything = db.erase_revisions("k", table=name, revisions="all", reason="test", on_behalf_of="officer")
+    assert (everything.erased, everything.remaining) == (1, 0)
+
+
 def test_a_scan_is_lazy_and_shows_one_moment(proxied: Client, proxy: Proxy, db: Client, table: str) -> None:
     before = db.batch(Put(key, "old", table=table) for key in "abcde")
     entries = proxied.scan(table=table, page_size=2)

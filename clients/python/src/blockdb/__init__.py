@@ -4,7 +4,22 @@ from ._author import Author
 from ._client import Client
 from ._diff import ChangeEvent, ChangeKind, DiffSum, DiffTotals, FieldChange, RecordChange
 from ._file_digest import FileDigest
-from ._model import At, Commit, Data, Delete, Entry, Erasure, Gap, Group, Place, Put, Table, Verdict, quote
+from ._model import (
+    At,
+    Commit,
+    Data,
+    Delete,
+    Entry,
+    ErasedRevisions,
+    Erasure,
+    Gap,
+    Group,
+    Place,
+    Put,
+    Table,
+    Verdict,
+    quote,
+)
 from ._proofs import Keys, verify_receipt
 from ._transaction import Transaction
 from ._verifier import Checkpoint
@@ -48,6 +63,7 @@ __all__ = [
     "DuplicateKeyError",
     "Entry",
     "ErasedError",
+    "ErasedRevisions",
     "Erasure",
     "Error",
     "FieldChange",

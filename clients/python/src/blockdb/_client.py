@@ -2,11 +2,11 @@
 
 import os
 import ssl
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from datetime import timedelta
 from functools import partial
-from typing import TypeVar
+from typing import Literal, TypeVar
 
 from ._arguments import checked
 from ._author import Author, end_user_fields
@@ -21,6 +21,7 @@ from ._model import (
     Data,
     Delete,
     Entry,
+    ErasedRevisions,
     Erasure,
     Group,
     OnGaps,
@@ -28,6 +29,7 @@ from ._model import (
     Put,
     Table,
     Verdict,
+    read_erased_revisions,
     read_erasure,
     read_groups,
     read_table,
@@ -254,11 +256,32 @@ class Client:
 
         The ledger keeps the reason forever, so it must not name a person.
         """
+        fields = {"sequence_number": sequence, "reason": reason, **end_user_fields(Author("", on_behalf_of, reference))}
+        return self._transport.call(self._erasure("erase", table, key, fields), read_erasure)
+
+    def erase_revisions(
+        self,
+        key: Data,
+        *,
+        revisions: Literal["all", "older"],
+        reason: str,
+        table: str = DEFAULT,
+        on_behalf_of: str | None = None,
+        reference: str | None = None,
+    ) -> ErasedRevisions:
+        """As `erase`, for all revisions of a record, or with "older" for all but the newest.
+
+        If one of the values cannot be erased, none is. What is written meanwhile stays. After a failure, repeat the
+        call: it erases what is left, and what was written since. A server of 0.3.0 or older refuses it.
+        """
+        fields = {"revisions": revisions, "reason": reason, **end_user_fields(Author("", on_behalf_of, reference))}
+        return self._transport.call(self._erasure("erase/revisions", table, key, fields), read_erased_revisions)
+
+    def _erasure(self, route: str, table: str, key: Data, fields: Mapping[str, object]) -> Request:
         raw = to_bytes(key)
-        body = {"table": table, "key": raw, "encoding": "base64", "sequence_number": sequence, "reason": reason}
-        body |= end_user_fields(Author("", on_behalf_of, reference))
+        body = {"table": table, "key": raw, "encoding": "base64", **fields}
         ledger = self._trust.holder(table, raw).id if self._trust else None  # Another database refuses this.
-        return self._transport.call(Request("erase", {"ledger": ledger}, body, Repeat.SAFE_WRITE), read_erasure)
+        return Request(route, {"ledger": ledger}, body, Repeat.SAFE_WRITE)
 
     # ---- Tables
 

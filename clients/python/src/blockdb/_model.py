@@ -163,6 +163,18 @@ class Erasure:
     """The known backups, and the files that a repair has set aside, which may still have the value."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class ErasedRevisions:
+    """What the server reports after it has erased the revisions of a record. This is not verified."""
+
+    erased: int
+    """How many values the last attempt of this call has erased."""
+    remaining: int
+    """How many values the record still has: a newest one that should stay, and those that were written meanwhile."""
+    last: Erasure | None
+    """The newest erasure, and where any of the values may still be. None if none of the revisions ever had a value."""
+
+
 @dataclass(frozen=True)
 class Gap:
     """In how many entries a field was missing or null, and in how many it had another type or form."""
@@ -317,6 +329,14 @@ def read_erasure(fields: Fields) -> Erasure:
         sequence=fields.required("sequence_number", int),
         pending=fields.optional("erased_everywhere", bool) is False or bool(fields.optional("backup_pending", bool)),
         copies=(*fields.required("backups", list), *fields.required("quarantined_copies", list)),
+    )
+
+
+def read_erased_revisions(fields: Fields) -> ErasedRevisions:
+    return ErasedRevisions(
+        erased=fields.required("erased", int),
+        remaining=fields.required("remaining", int),
+        last=read_erasure(fields) if "sequence_number" in fields else None,
     )
 
 

@@ -90,6 +90,43 @@ final class EraseTest {
     }
 
     @Test
+    void oneCommandErasesTheRevisionsOfARecord() throws IOException {
+        cli.run("table", "create", "notes", "--policy", "versioned", "--erasable")
+                .done();
+        for (String value : List.of("old note 1", "old note 2", "newest note")) {
+            cli.run("put", "ada", value, "-t", "notes").done();
+        }
+        for (String wrong : List.of(
+                "--revisions all",
+                "--revisions some --reason asked",
+                "--revisions all --sequence 6 --reason asked",
+                "--revisions all --list",
+                "--revisions all --due")) {
+            assertEquals(
+                    ExitCode.USAGE,
+                    cli.run(("erase ada -t notes " + wrong).split(" ")).exit(),
+                    wrong);
+        }
+        assertEquals(
+                ExitCode.USAGE, cli.run("erase", "--list", "--revisions", "all").exit());
+        assertEquals(
+                ExitCode.USAGE, cli.run("erase", "--due", "--revisions", "all").exit());
+        cli.run("erase nobody -t notes --revisions all --reason asked".split(" "))
+                .failed(1, "Key not found");
+
+        assertEquals(
+                "Erased 2 values of ada; it has 1 value left\n",
+                cli.run("erase ada -t notes --revisions older --reason asked".split(" "))
+                        .done());
+        assertEquals(List.of(), holding("old note"));
+        assertEquals(1, holding("newest note").size());
+        String json = cli.run("erase ada -t notes --revisions all --reason asked -o json".split(" "))
+                .done();
+        assertTrue(json.contains("\"table\":\"notes\",\"erased\":1,\"remaining\":0,\"erasure_sequence\":11,"), json);
+        assertEquals(List.of(), holding("newest note"));
+    }
+
+    @Test
     void missingValuesAreReported() {
         CliHarness.Result asked = cli.run("erase", "ada", "-t", "people", "--reason", "asked for");
         assertEquals(ExitCode.USAGE, asked.exit());

@@ -1,14 +1,20 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.client.Batch;
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;
+import io.blockdb.client.RefusedException;
 import io.blockdb.client.Scan;
 import io.blockdb.client.Table;
 import io.blockdb.client.wire.JsonTree;
+import io.blockdb.db.Erasure;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Together;
@@ -217,6 +223,7 @@ final class PreviousReleaseIT {
                         "cli --url " + member.url()
                                 + " table create people --policy versioned --erasable --erase-after 90d");
                 checkEachHasEverything(members, shards);
+                eraseAndTakeAJob(member, members);
             }
 
             here(0, "check ./old.json --key ./all.vkey");
@@ -264,6 +271,61 @@ final class PreviousReleaseIT {
                 client.write(batch);
                 keys.forEach(key -> acknowledged.put(key, "value of " + key));
             }
+        }
+    }
+
+    /** A record's revisions can be erased as soon as one member is upgraded. An old queue works once all are. */
+    private void eraseAndTakeAJob(ClusterMember upgraded, List<ClusterMember> members) {
+        ClusterMember last = members.get(members.size() - 1);
+        Key record = Key.of("notes", upgraded.id());
+        try (BlockDbClient client = upgraded.client();
+                BlockDbClient other = last.client()) {
+            client.createTable(new Table("notes", Table.Policy.VERSIONED, true));
+            for (int i = 0; i < 3; i++) {
+                client.put(record, "note " + i);
+            }
+            if (!upgraded.equals(last)) {
+                assertThrows(RefusedException.class, () -> other.eraseRevisions(record, RevisionScope.ALL, "asked"));
+            }
+            assertEquals(2, client.eraseRevisions(record, RevisionScope.OLDER, "asked"));
+            assertEquals("note 2", other.get(record).orElseThrow().text());
+            assertEquals(
+                    client.admin().erasures(false).stream()
+                            .map(Erasure::erasedSequence)
+                            .toList(),
+                    other.admin().erasures(false).stream()
+                            .map(Erasure::erasedSequence)
+                            .toList());
+
+            client.createTable(new Table("jobs", Table.Policy.VERSIONED, false));
+            for (int first = 0; upgraded.equals(members.get(0)) && first < 33_000; first += 1_000) {
+                Batch puts = new Batch();
+                Batch deletes = new Batch();
+                for (int job = first; job < first + 1_000; job++) {
+                    puts.put(Key.of("jobs", "job " + job), "send");
+                    deletes.delete(Key.of("jobs", "job " + job));
+                }
+                client.write(puts);
+                client.write(deletes);
+            }
+            client.put(Key.of("jobs", "next"), "send");
+            if (upgraded.equals(last)) {
+                await("the leader knows that all are upgraded", () -> takesAJob(client));
+            } else {
+                assertFalse(takesAJob(client));
+            }
+        }
+    }
+
+    private static boolean takesAJob(BlockDbClient client) {
+        try {
+            return client.transact(tx -> {
+                tx.delete(tx.scan(Scan.of("jobs")).iterator().next().key());
+                return true;
+            });
+        } catch (RefusedException e) {
+            assertTrue(String.valueOf(e.getMessage()).contains("deleted ones included"), e::toString);
+            return false;
         }
     }
 

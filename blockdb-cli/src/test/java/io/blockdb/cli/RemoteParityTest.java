@@ -475,6 +475,18 @@ class RemoteParityTest {
     }
 
     @Test
+    void erasuresOfRevisions() {
+        same("table", "create", "notes", "--policy", "versioned", "--erasable").done();
+        for (int i = 0; i < 3; i++) {
+            same("put", "ada", "secret", "-t", "notes").done();
+        }
+        same("erase bob -t notes --revisions all --reason asked".split(" "));
+        same("erase ada -t notes --revisions older --reason asked".split(" ")).done();
+        same("erase ada -t notes --revisions all --reason asked".split(" "))
+                .done();
+    }
+
+    @Test
     void sessions() {
         String script = """
                 put a 1

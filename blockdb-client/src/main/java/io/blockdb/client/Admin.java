@@ -13,6 +13,7 @@ import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.ErasureList;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.BackupReport;
@@ -22,15 +23,19 @@ import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.db.TableSize;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.service.Moment;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -156,9 +161,38 @@ public final class Admin {
                 .map(ResponseFields::asMap));
     }
 
-    /** The erasures of all ledgers, or only those whose bytes are not gone yet. */
+    /**
+     * Like {@link BlockDbClient#eraseRevisions}, with the report of {@link #erase}, and with the number of values that remain.
+     *
+     * @param wait how long the server waits for the members of its cluster
+     */
+    public Map<String, Object> eraseRevisions(Key key, RevisionScope scope, String reason, Duration wait) {
+        return runner.call(AdminCalls.eraseRevisions(key.tableName(), key.bytes(), scope, reason, Author.NONE, wait)
+                .in(ledger)
+                .within(wait.plus(runner.transport().timeout()))
+                .map(ResponseFields::asMap));
+    }
+
+    /** The erasures of all ledgers, or only those whose bytes are not gone yet. {@link #scanErasures} needs less memory. */
     public List<Erasure> erasures(boolean pendingOnly) {
-        return ofEachLedger(id -> AdminCalls.erasures(pendingOnly).in(id));
+        return StreamSupport.stream(scanErasures(pendingOnly).spliterator(), false)
+                .toList();
+    }
+
+    /** Like {@link #erasures}, but requests one page after the other while you iterate. */
+    public Iterable<Erasure> scanErasures(boolean pendingOnly) {
+        return () -> new ConcatenatedIterator<>(ledgers().stream()
+                .map(id -> pagesOf(new ErasureList(id, pendingOnly)))
+                .toList());
+    }
+
+    private Iterator<Erasure> pagesOf(ErasureList list) {
+        return new PagingIterator<>(cursor -> {
+            ErasureList.Page page = cursor != null
+                    ? runner.call(list.next(cursor))
+                    : runner.call(list.first()).orElseGet(() -> runner.call(list.whole()));
+            return new Page<>(page.erasures(), page.cursor());
+        });
     }
 
     /**
@@ -306,10 +340,15 @@ public final class Admin {
 
     /** Asks each ledger for a list, and joins the lists. */
     private <T> List<T> ofEachLedger(Function<@Nullable LedgerId, ApiCall<List<T>>> question) {
-        return runner.call(ProofCalls.USUAL.layout())
-                .map(receipt -> TrustedDatabase.layout(receipt).ledgers().stream()
-                        .flatMap(each -> runner.call(question.apply(each)).stream())
-                        .toList())
-                .orElseGet(() -> runner.call(question.apply(null)));
+        return ledgers().stream()
+                .flatMap(each -> runner.call(question.apply(each)).stream())
+                .toList();
+    }
+
+    /** The ledgers of the shards, or one null without shards. */
+    private List<? extends @Nullable LedgerId> ledgers() {
+        Optional<List<LedgerId>> shards = runner.call(ProofCalls.USUAL.layout())
+                .map(receipt -> TrustedDatabase.layout(receipt).ledgers());
+        return shards.isPresent() ? shards.get() : Collections.singletonList(null);
     }
 }

@@ -16,6 +16,7 @@ import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Operation;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.VerifyScope;
@@ -156,6 +157,24 @@ public final class BlockDbClient implements AutoCloseable {
     /** Like {@link #erase(Key, long, String)}, for the end user of {@link Author#onBehalfOf}. */
     public long erase(Key key, long sequence, String reason, Author onBehalfOf) {
         return writes.entry(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, onBehalfOf, null));
+    }
+
+    /**
+     * Erases the values of all revisions of a key, or of all but the newest. If one of them cannot be erased, none is. What is
+     * written meanwhile stays. After a failure, repeat the call: it erases what is left, and what was written since.
+     *
+     * @param reason the reason, which is stored in the ledger permanently
+     * @return how many values the last attempt has erased. {@link Admin#eraseRevisions} reports more
+     * @throws RefusedException if the key has no revision, if a value is protected or was written while its table was not
+     *     erasable, or if the server runs release 0.3.0 or an older one
+     */
+    public long eraseRevisions(Key key, RevisionScope scope, String reason) {
+        return eraseRevisions(key, scope, reason, Author.NONE);
+    }
+
+    /** Like {@link #eraseRevisions(Key, RevisionScope, String)}, for the end user of {@link Author#onBehalfOf}. */
+    public long eraseRevisions(Key key, RevisionScope scope, String reason, Author onBehalfOf) {
+        return writes.erased(AdminCalls.eraseRevisions(key.tableName(), key.bytes(), scope, reason, onBehalfOf, null));
     }
 
     // ---- Transactions

@@ -98,6 +98,11 @@ final class ClientWrites {
         return runner.call(call.in(ledger).map(AdminCalls::commit)).sequence();
     }
 
+    /** Sends a call that erases revisions, and returns how many values it has erased. */
+    long erased(ApiCall<ResponseFields> call) {
+        return runner.call(call.in(ledger).map(done -> done.number("erased")));
+    }
+
     /** Sends a call that creates or alters a table. */
     Table table(ApiCall<ResponseFields> call) {
         return learned(runner.call(call.in(ledger).map(EntryCalls::tableInfo)));

@@ -13,9 +13,11 @@ import io.blockdb.access.Group;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.Erasure;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Options;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Receipt;
 import io.blockdb.server.Server;
@@ -30,6 +32,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -152,6 +155,26 @@ class AdminTest {
         VerifyResult part = admin.verify(new VerifyScope(first.height(), false), MINUTE);
         assertTrue(part.valid() && part.blocksVerified() < client.verify(MINUTE).blocksVerified(), part::toString);
         assertEquals(first.ledgerId(), admin.backup("today", MINUTE).ledgerId());
+    }
+
+    @Test
+    void theRevisionsOfARecordAreErasedAndListedInPages() {
+        client.createTable(new Table("revised", Table.Policy.VERSIONED, true));
+        Key key = Key.of("revised", "ada");
+        List<Long> written = IntStream.range(0, 1_002)
+                .mapToObj(i -> client.put(key, "secret").sequence())
+                .toList();
+
+        assertEquals(1_001, client.eraseRevisions(key, RevisionScope.OLDER, "asked"));
+        Map<String, Object> all = admin.eraseRevisions(key, RevisionScope.ALL, "asked", MINUTE);
+
+        assertEquals(List.of(1L, 0L), List.of(all.get("erased"), all.get("remaining")));
+        assertEquals(
+                written,
+                admin.erasures(false).stream()
+                        .filter(erasure -> erasure.table().toString().equals("revised"))
+                        .map(Erasure::erasedSequence)
+                        .toList());
     }
 
     @Test

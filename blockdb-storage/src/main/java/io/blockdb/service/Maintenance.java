@@ -5,6 +5,7 @@ import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.KeyRotation;
+import io.blockdb.db.RevisionScope;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +26,11 @@ public interface Maintenance {
      */
     ErasedValue erase(
             TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
+            throws IOException;
+
+    /** As {@code BlockDb.eraseRevisions}, with the author and the patience of {@link #erase}. */
+    ErasedRecord eraseRevisions(
+            TableName table, byte[] key, RevisionScope scope, String reason, String author, @Nullable Duration patience)
             throws IOException;
 
     /**

@@ -10,9 +10,11 @@ import io.blockdb.db.Clocks;
 import io.blockdb.db.Commit;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.DutyStatus;
+import io.blockdb.db.ErasedRevisions;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.db.Stats;
 import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceRights;
@@ -22,6 +24,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.Wanted;
 import io.blockdb.service.EntryKey;
+import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.LocalProofs;
@@ -124,6 +127,18 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
         Commit commit = db.erase(table, key, sequence, reason, author);
         db.awaitErased(commit);
         return new ErasedValue(commit, db.copiesOf(sequence), List.of(), null);
+    }
+
+    @Override
+    public ErasedRecord eraseRevisions(
+            TableName table, byte[] key, RevisionScope scope, String reason, String author, @Nullable Duration patience)
+            throws IOException {
+        ErasedRevisions done = db.eraseRevisions(table, key, scope, reason, author);
+        Commit last = done.last();
+        return new ErasedRecord(
+                done.erased(),
+                done.remaining(),
+                last == null ? null : new ErasedValue(last, done.copies(), List.of(), null));
     }
 
     @Override

@@ -14,12 +14,14 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
-import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.Revision;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.service.Entry;
+import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
+import io.blockdb.service.Moment;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.Text;
@@ -29,17 +31,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code erase}: erases the value of one entry for good, or lists what was erased. */
+/** {@code erase}: erases values of one record for good, or lists what was erased. */
 @Command(
         name = "erase",
         description = "Erase a value for good; every proof stays valid.",
@@ -50,11 +51,15 @@ import picocli.CommandLine.Parameters;
             "gone from the ledger. Copies that may still contain them are listed on standard error. The command",
             "can be repeated, for example after an interruption, or to add --purge-copies.",
             "",
+            "--revisions erases the values that the record has when the command begins. If one of them cannot be",
+            "erased, none is.",
+            "",
             "In a cluster, the command waits until all members that answer have erased the value, and names those",
             "that have not. Repeat it to check them again.",
             "",
             "Examples:",
             "  blockdb-cli erase user/7 --table people --sequence 4711 --reason \"requested by the customer\"",
+            "  blockdb-cli erase user/7 --table people --revisions all --reason \"request 17\"",
             "  blockdb-cli erase user/7 --table people           lists the sequence numbers of the key",
             "  blockdb-cli erase --list --output csv             all erasures",
             "  blockdb-cli erase --pending                       erasures whose bytes may still be on the disk",
@@ -63,21 +68,10 @@ import picocli.CommandLine.Parameters;
 public final class EraseCommand extends RecordsCommand {
     private static final int WAIT_MAX = 600;
 
-    private static final List<Column> ERASED = List.of(
-            Column.bytes("key", ""),
-            Column.text("table", ""),
-            Column.number("sequence_number", ""),
-            Column.number("erasure_sequence", ""),
-            Column.number("height", ""),
-            Column.text("block_hash", ""),
-            Column.time("timestamp", ""),
-            Column.flag("existing", ""),
-            Column.number("quarantined_copies", ""),
-            Column.number("backups", ""));
+    /** A command without --sequence lists at most so many entries, and reads about so many bytes of their values. */
+    private static final int CANDIDATES_MAX = 1_000;
 
-    /** What a cluster adds to {@link #ERASED}. */
-    private static final List<Column> ERASED_ON =
-            List.of(Column.flag("erased_everywhere", ""), new Column("members", "", Column.Kind.OBJECT));
+    private static final int CANDIDATE_BYTES = 16 << 20;
 
     private static final List<Column> LIST = List.of(
             Column.bytes("key", "KEY"),
@@ -110,6 +104,12 @@ public final class EraseCommand extends RecordsCommand {
             paramLabel = "N",
             description = "The sequence number of the entry, as 'history' shows it.")
     private @Nullable Long sequence;
+
+    @Option(
+            names = "--revisions",
+            paramLabel = "WHICH",
+            description = "Instead of --sequence: all, or older for all but the newest.")
+    private @Nullable RevisionScope revisions;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "The reason, which is recorded with the erasure.")
     private @Nullable String reason;
@@ -149,14 +149,6 @@ public final class EraseCommand extends RecordsCommand {
                     "Erase all values that are older than their table's --erase-after. A server does that itself.")
     private boolean due;
 
-    /** The result of an erasure. */
-    private record EraseResult(
-            Commit commit,
-            ErasureCopies copies,
-            List<ErasedValue.Member> members,
-            @Nullable Boolean backupPending,
-            List<Path> purged) {}
-
     @Override
     protected OutputFormat usualFormat() {
         return list || pending ? super.usualFormat() : OutputFormat.TABLE;
@@ -172,9 +164,9 @@ public final class EraseCommand extends RecordsCommand {
             return eraseDue(format);
         }
         if (list || pending) {
-            if (written != null || sequence != null || reason != null || purge) {
+            if (written != null || sequence != null || revisions != null || reason != null || purge) {
                 throw new UsageException((list ? "--list" : "--pending") + " only lists: it takes no KEY, --sequence,"
-                        + " --reason or --purge-copies");
+                        + " --revisions, --reason or --purge-copies");
             }
             return print(format);
         }
@@ -184,8 +176,13 @@ public final class EraseCommand extends RecordsCommand {
         }
         TableName name = table.toWrite();
         byte[] key = WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", given));
-        if (sequence == null) {
+        Long number = sequence;
+        RevisionScope scope = revisions;
+        if (number == null && scope == null) {
             return candidates(given, name, key);
+        }
+        if (number != null && scope != null) {
+            throw new UsageException("give --sequence for one value, or --revisions for several, but not both");
         }
         if (wait != null && (wait < 0 || wait > WAIT_MAX)) {
             throw new UsageException("--wait must be 0 to " + WAIT_MAX + " seconds");
@@ -200,7 +197,9 @@ public final class EraseCommand extends RecordsCommand {
         if (!author.isEmpty() && root().remote()) {
             throw new UsageException("--author: a server records the logged-in principal as the author");
         }
-        return erase(given, name, key, sequence, why, format);
+        return scope != null
+                ? erase(given, name, key, scope, why, format)
+                : erase(given, name, key, Objects.requireNonNull(number), why, format);
     }
 
     private String author() {
@@ -211,6 +210,7 @@ public final class EraseCommand extends RecordsCommand {
         if (written != null
                 || table.given()
                 || sequence != null
+                || revisions != null
                 || reason != null
                 || !author().isEmpty()
                 || purge
@@ -256,18 +256,26 @@ public final class EraseCommand extends RecordsCommand {
     /** Lists the entries of the key, for a command without --sequence. */
     private int candidates(String given, TableName name, byte[] key) throws IOException {
         return database().reading(db -> {
-            List<Entry> revisions = Database.history(db.now(), name, key);
-            if (revisions.isEmpty()) {
+            Moment.History history = db.now().history(name, key, 0, CANDIDATES_MAX, CANDIDATE_BYTES);
+            List<Entry> entries = new ArrayList<>(history.revisions());
+            Collections.reverse(entries);
+            if (entries.isEmpty()) {
                 UnknownTable.note(db, name, messages());
                 return ErrorReport.NOT_FOUND.report(messages());
             }
             messages().error("--sequence is missing. The entries of " + Text.printable(given) + " are:");
-            for (Entry found : revisions) {
+            if (history.next() >= 0) {
+                messages().line("  later ones, which 'history' lists");
+            }
+            for (Entry found : entries) {
                 Revision revision = found.revision();
                 messages()
                         .line("  --sequence " + revision.sequence() + "  "
                                 + TableRows.time(found.requirePlace().timestamp()) + "  "
                                 + RevisionState.name(revision));
+            }
+            if (entries.size() > 1) {
+                messages().line("--revisions all erases all their values, and --revisions older all but the newest");
             }
             return ExitCode.USAGE;
         });
@@ -275,108 +283,72 @@ public final class EraseCommand extends RecordsCommand {
 
     private int erase(String given, TableName name, byte[] key, long number, String why, OutputFormat format)
             throws IOException {
-        EraseResult done = database().signing(db -> erase(db, name, key, number, why));
-        Commit commit = done.commit();
+        ErasureReport report = database()
+                .signing(db -> report(db, db.maintenance().erase(name, key, number, why, author(), patience())));
+        Commit commit = report.erased().commit();
         if (format == OutputFormat.JSON) {
-            List<Column> columns = new ArrayList<>(ERASED);
-            List<Object> cells = new ArrayList<>(List.of(
-                    key,
-                    name.toString(),
-                    number,
-                    commit.sequence(),
-                    commit.height(),
-                    commit.blockHash().toString(),
-                    commit.timestamp(),
-                    commit.existing(),
-                    (long) done.copies().quarantined().size(),
-                    (long) done.copies().backups().size()));
-            if (done.backupPending() != null) {
-                columns.add(Column.flag("backup_pending", ""));
-                cells.add(done.backupPending());
-            }
-            if (!done.members().isEmpty()) {
-                columns.addAll(ERASED_ON);
-                cells.add(!Boolean.TRUE.equals(done.backupPending())
-                        && done.members().stream().allMatch(ErasedValue.Member::done));
-                cells.add(done.members().stream().map(EraseCommand::fields).toList());
-            }
-            try (Rows rows = Rows.object(out(), columns, false)) {
-                rows.add(cells.toArray());
-            }
+            printJson(name, key, List.of(Column.number("sequence_number", "")), List.of(number), report);
         } else {
             String sentence = commit.existing()
                     ? "The value of %s was already erased (see _erasures, sequence %s)"
                     : "Successfully erased the value of %s (see _erasures, sequence %s)";
             out().line(sentence.formatted(Text.printable(given), commit.sequence()));
         }
-        printMembers(done.members());
-        Boolean backupPending = done.backupPending();
-        if (backupPending != null) {
-            messages()
-                    .line(
-                            backupPending
-                                    ? "The continuous backup may still have the value; 'erase --pending' lists it until it is gone"
-                                    : "The value is gone from the continuous backup");
+        report.print(messages());
+        return ExitCode.DONE;
+    }
+
+    private int erase(String given, TableName name, byte[] key, RevisionScope scope, String why, OutputFormat format)
+            throws IOException {
+        record Result(ErasedRecord counts, @Nullable ErasureReport report) {}
+        Result result = database().signing(db -> {
+            ErasedRecord done = db.maintenance().eraseRevisions(name, key, scope, why, author(), patience());
+            ErasedValue last = done.last();
+            return new Result(done, last == null ? null : report(db, last));
+        });
+        long erased = result.counts().erased();
+        long remaining = result.counts().remaining();
+        ErasureReport report = result.report();
+        if (format == OutputFormat.JSON) {
+            List<Column> counts = List.of(Column.number("erased", ""), Column.number("remaining", ""));
+            printJson(name, key, counts, List.of(erased, remaining), report);
+        } else {
+            out().line("Erased " + CountFormat.format(erased, "value") + " of " + Text.printable(given) + "; it has "
+                    + CountFormat.format(remaining, "value") + " left");
         }
-        for (Path file : done.purged()) {
-            messages().line("Removed " + Text.printable(file.toString()));
-        }
-        for (Path file : done.copies().quarantined()) {
-            messages().line("A copy may remain in " + Text.printable(file.toString()) + "; --purge-copies removes it");
-        }
-        for (Path backup : done.copies().backups()) {
-            messages()
-                    .line("A copy may remain in the backup " + Text.printable(backup.toString())
-                            + "; erasures do not change backups");
+        if (report != null) {
+            report.print(messages());
         }
         return ExitCode.DONE;
     }
 
-    private static Map<String, Object> fields(ErasedValue.Member member) {
-        Map<String, Object> fields = new LinkedHashMap<>();
-        fields.put("id", member.id());
-        fields.put("reachable", member.reachable());
-        fields.put("overwritten", member.overwritten());
-        fields.put("log_purged", member.logPurged());
-        return fields;
+    private @Nullable Duration patience() {
+        return wait == null ? null : Duration.ofSeconds(wait);
     }
 
-    /** Says on which members of the cluster the value is gone. */
-    private void printMembers(List<ErasedValue.Member> members) {
-        String done = members.stream()
-                .filter(ErasedValue.Member::done)
-                .map(member -> Text.printable(member.id()))
-                .collect(Collectors.joining(", "));
-        if (!done.isEmpty()) {
-            messages().line("The value is gone from the ledger and the Raft log of " + done);
-        }
-        boolean left = false;
-        for (ErasedValue.Member member : members) {
-            if (!member.done()) {
-                left = true;
-                messages()
-                        .line(Text.printable(member.id())
-                                + (member.reachable()
-                                        ? " still has the value in its "
-                                                + (member.overwritten() ? "Raft log" : "ledger")
-                                        : " does not answer; it erases the value when it returns"));
-            }
-        }
-        if (left) {
-            messages().line("Repeat the command to check again");
-        }
-    }
-
-    private EraseResult erase(Database db, TableName name, byte[] key, long number, String why) throws IOException {
-        ErasedValue erased = db.maintenance()
-                .erase(name, key, number, why, author(), wait == null ? null : Duration.ofSeconds(wait));
+    /** Deletes the copies in the quarantine first, if that was asked for. */
+    private ErasureReport report(Database db, ErasedValue erased) throws IOException {
         if (!purge) {
-            return new EraseResult(
-                    erased.commit(), erased.copies(), erased.members(), erased.backupPending(), List.of());
+            return new ErasureReport(erased, List.of());
         }
-        BlockDb engine = EmbeddedDatabase.engine(db);
-        List<Path> purged = engine.purgeQuarantine();
-        return new EraseResult(
-                erased.commit(), engine.copiesOf(number), erased.members(), erased.backupPending(), purged);
+        List<Path> purged = EmbeddedDatabase.engine(db).purgeQuarantine();
+        ErasureCopies left = new ErasureCopies(List.of(), erased.copies().backups());
+        return new ErasureReport(
+                new ErasedValue(erased.commit(), left, erased.members(), erased.backupPending()), purged);
+    }
+
+    private void printJson(
+            TableName name, byte[] key, List<Column> own, List<Long> numbers, @Nullable ErasureReport report)
+            throws IOException {
+        List<Column> columns = new ArrayList<>(List.of(Column.bytes("key", ""), Column.text("table", "")));
+        List<Object> cells = new ArrayList<>(List.of(key, name.toString()));
+        columns.addAll(own);
+        cells.addAll(numbers);
+        if (report != null) {
+            report.addTo(columns, cells);
+        }
+        try (Rows rows = Rows.object(out(), columns, false)) {
+            rows.add(cells.toArray());
+        }
     }
 }

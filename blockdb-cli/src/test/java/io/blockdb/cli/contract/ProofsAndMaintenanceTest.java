@@ -16,6 +16,7 @@ import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
@@ -30,12 +31,14 @@ import io.blockdb.proof.StateVerifier;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.EntryKey;
+import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Maintenance;
 import io.blockdb.service.Proofs;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -153,6 +156,30 @@ class ProofsAndMaintenanceTest {
             assertTrue(erased.commit().sequence() > entry.sequence());
             assertNull(
                     ReceiptVerifier.verify(db.proofs().receipt(entry), owner()).value());
+        }
+
+        @Test
+        void theRevisionsOfARecordAreErasedAndListedInPages() throws Exception {
+            TableName table = TableName.of("revised");
+            db.define(new Operation.CreateTable(table, TablePolicy.VERSIONED, true));
+            List<Long> written = new ArrayList<>(List.of(put(table).sequence()));
+            assertEquals(
+                    new ErasedRecord(0, 1, null),
+                    db.maintenance().eraseRevisions(table, KEY, RevisionScope.OLDER, "asked", "", null));
+            while (written.size() < 1_002) {
+                written.add(put(table).sequence());
+            }
+
+            ErasedRecord older = db.maintenance().eraseRevisions(table, KEY, RevisionScope.OLDER, "asked", "", null);
+
+            assertEquals(List.of(1_001L, 1L), List.of(older.erased(), older.remaining()));
+            List<Long> listed = new ArrayList<>();
+            db.erasures(false, erasure -> {
+                if (erasure.table().equals(table)) {
+                    listed.add(erasure.erasedSequence());
+                }
+            });
+            assertEquals(written.subList(0, 1_001), listed);
         }
 
         @Test

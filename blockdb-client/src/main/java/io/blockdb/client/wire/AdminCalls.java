@@ -7,11 +7,11 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DueCount;
-import io.blockdb.db.Erasure;
 import io.blockdb.db.Hold;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
@@ -171,34 +171,38 @@ public final class AdminCalls {
     public static ApiCall<ResponseFields> erase(
             TableName table, byte[] key, long sequence, String reason, Author onBehalfOf, @Nullable Duration wait) {
         return done(ApiRequest.post("/api/v1/erase", ApiRequest.Idempotency.SAFE_WRITE, json -> {
-                    json.writeStringField("table", table.toString());
-                    json.writeStringField("key", ApiRequest.base64(key));
-                    json.writeStringField("encoding", "base64");
                     json.writeNumberField("sequence_number", sequence);
-                    json.writeStringField("reason", reason);
-                    ApiRequest.write(json, onBehalfOf);
-                    if (wait != null) {
-                        json.writeNumberField("wait_ms", wait.toMillis());
-                    }
+                    writeErasure(json, table, key, reason, onBehalfOf, wait);
                 })
                 .slow());
     }
 
-    /** The erasures of one ledger. */
-    public static ApiCall<List<Erasure>> erasures(boolean pendingOnly) {
-        return ApiRequest.get("/api/v1/erasures")
-                .with("pending", pendingOnly)
-                .reading(all -> all.objects(
-                        "erasures",
-                        each -> new Erasure(
-                                each.count("sequence_number"),
-                                each.count("erased_sequence"),
-                                TableName.of(each.text("table")),
-                                each.bytes("key"),
-                                each.text("reason"),
-                                each.text("author", ""),
-                                each.count("timestamp"),
-                                each.isTrue("pending"))));
+    /** Erases revisions of a key, as {@link #erase}. An older server does not know the route, and erases nothing. */
+    public static ApiCall<ResponseFields> eraseRevisions(
+            TableName table,
+            byte[] key,
+            RevisionScope scope,
+            String reason,
+            Author onBehalfOf,
+            @Nullable Duration wait) {
+        return done(ApiRequest.post("/api/v1/erase/revisions", ApiRequest.Idempotency.SAFE_WRITE, json -> {
+                    json.writeStringField("revisions", scope.toString());
+                    writeErasure(json, table, key, reason, onBehalfOf, wait);
+                })
+                .slow());
+    }
+
+    private static void writeErasure(
+            JsonGenerator json, TableName table, byte[] key, String reason, Author onBehalfOf, @Nullable Duration wait)
+            throws IOException {
+        json.writeStringField("table", table.toString());
+        json.writeStringField("key", ApiRequest.base64(key));
+        json.writeStringField("encoding", "base64");
+        json.writeStringField("reason", reason);
+        ApiRequest.write(json, onBehalfOf);
+        if (wait != null) {
+            json.writeNumberField("wait_ms", wait.toMillis());
+        }
     }
 
     /** Makes the server write a backup with a name to its directory for backups. */

@@ -1,7 +1,7 @@
 package io.blockdb.server.admin;
 
 import io.blockdb.db.BlockDb;
-import io.blockdb.db.Erasure;
+import io.blockdb.db.ErasurePage;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.Stats;
 import io.blockdb.raft.calls.NotServedException;
@@ -12,10 +12,7 @@ import io.blockdb.server.node.UnavailableException;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.LocalStore;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Reports on this member's replica of a shard.
@@ -24,10 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 record LocalReporter(int shard, Node replica, IntegrityTracker integrity, NodeDuties work) implements Reporter {
     private static final long CATCH_UP_SECONDS = 5;
-    private static final long PAGE_BYTES = 8 << 20;
-
-    /** About the size of an erasure without its key and its reason. */
-    private static final long ERASURE_BYTES = 200;
+    private static final int PAGE_ERASURES = 10_000;
 
     @Override
     public Reporter.Condition condition() throws IOException {
@@ -66,16 +60,13 @@ record LocalReporter(int shard, Node replica, IntegrityTracker integrity, NodeDu
 
     @Override
     public Reporter.Erasures erasures(boolean pendingOnly, long afterSequence) throws IOException {
-        List<Erasure> page = new ArrayList<>();
-        AtomicLong bytes = new AtomicLong();
-        current().erasures(pendingOnly, erasure -> {
-            if (erasure.erasedSequence() > afterSequence && bytes.get() < PAGE_BYTES) {
-                page.add(erasure);
-                bytes.addAndGet(
-                        ERASURE_BYTES + erasure.key().length + erasure.reason().length());
-            }
-        });
-        return new Reporter.Erasures(page, bytes.get() >= PAGE_BYTES);
+        ErasurePage page = erasurePage(pendingOnly, Long.MAX_VALUE, afterSequence + 1, PAGE_ERASURES);
+        return new Reporter.Erasures(page.erasures(), page.next() >= 0);
+    }
+
+    @Override
+    public ErasurePage erasurePage(boolean pendingOnly, long pendingFrom, long from, int countMax) throws IOException {
+        return current().erasurePage(pendingOnly, pendingFrom, from, countMax);
     }
 
     @Override

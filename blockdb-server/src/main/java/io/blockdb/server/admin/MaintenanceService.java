@@ -4,16 +4,19 @@ import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
-import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.CopyProgress;
+import io.blockdb.db.ErasedRevisions;
+import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.KeyRotation;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.backup.ClusterBackup;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.proofs.LedgerTarget;
+import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Maintenance;
@@ -81,27 +84,50 @@ public final class MaintenanceService {
             this.target = target;
         }
 
-        /** The patience also covers the wait for the continuous backup. */
         @Override
         public ErasedValue erase(
                 TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
                 throws IOException {
+            Node ledger = node.ledger(target.shard());
+            Commit commit = ledger.erase(table, key, sequence, reason, confirmed(author));
+            return awaitOthers(commit, ledger.database().copiesOf(sequence), patience);
+        }
+
+        @Override
+        public ErasedRecord eraseRevisions(
+                TableName table,
+                byte[] key,
+                RevisionScope scope,
+                String reason,
+                String author,
+                @Nullable Duration patience)
+                throws IOException {
+            ErasedRevisions done =
+                    node.ledger(target.shard()).eraseRevisions(table, key, scope, reason, confirmed(author));
+            Commit last = done.last();
+            return new ErasedRecord(
+                    done.erased(), done.remaining(), last == null ? null : awaitOthers(last, done.copies(), patience));
+        }
+
+        /** The author as the ledger records it, once the caller is confirmed to be an admin. */
+        private String confirmed(String author) throws IOException {
+            return Author.parse(author).through(target.guard().confirmAdmin()).toString();
+        }
+
+        /** Waits for the other members and for the continuous backup. The patience covers both. */
+        private ErasedValue awaitOthers(Commit commit, ErasureCopies copies, @Nullable Duration patience)
+                throws IOException {
             Duration longest = Objects.requireNonNullElse(patience, ERASE_PATIENCE);
             Node ledger = node.ledger(target.shard());
-            BlockDb db = ledger.database();
-            Author by = Author.parse(author).through(target.guard().confirmAdmin());
-            Commit commit = ledger.erase(table, key, sequence, reason, by.toString());
             // Copies of the value may have been erased after it.
             long last = Math.max(
-                    commit.sequence() + commit.entries() - 1, db.engine().newestErasure());
+                    commit.sequence() + commit.entries() - 1,
+                    ledger.database().engine().newestErasure());
             long begin = System.nanoTime();
             List<ErasedValue.Member> members = ledger.awaitErased(commit, longest);
             continuous.awaitErased(target.shard(), last, longest.minusNanos(System.nanoTime() - begin));
             return new ErasedValue(
-                    commit,
-                    db.copiesOf(sequence),
-                    members,
-                    continuous.isOn() ? continuous.isPending(target.shard(), last) : null);
+                    commit, copies, members, continuous.isOn() ? continuous.isPending(target.shard(), last) : null);
         }
 
         @Override

@@ -1,7 +1,7 @@
 package io.blockdb.server.admin;
 
-import io.blockdb.db.BlockDb;
 import io.blockdb.db.Erasure;
+import io.blockdb.db.ErasurePage;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.Scrub;
@@ -78,6 +78,13 @@ public final class ReportService {
      * @param warnings a sentence for each shard that has reported its figures but not its duties
      */
     public record DutyReport(List<NodeDuties.Located> duties, List<String> warnings) {}
+
+    /**
+     * Where a list of erasures continues.
+     *
+     * @param from the lowest erased sequence
+     */
+    public record ErasurePosition(int shard, long from) {}
 
     /** Takes erasures. */
     @FunctionalInterface
@@ -225,51 +232,52 @@ public final class ReportService {
                 : anywhere().within(VERIFY_PATIENCE).call(shard, reporter -> reporter.verify(scope));
     }
 
-    /** As {@link BlockDb#erasures}, one shard after the other. */
-    public void erasures(LedgerTarget target, boolean pendingOnly, ErasureVisitor visitor) throws IOException {
-        if (!backup.isOn()) {
-            erasuresOnDisk(target, pendingOnly, visitor);
-            return;
+    /**
+     * Visits a page of the erasures, one shard after the other. An erasure is also pending while the continuous backup may
+     * have its value.
+     *
+     * @param start where the page begins; null for the first one
+     * @return where the next page begins; null after the last one
+     */
+    public @Nullable ErasurePosition erasures(
+            LedgerTarget target,
+            boolean pendingOnly,
+            @Nullable ErasurePosition start,
+            int limit,
+            ErasureVisitor visitor)
+            throws IOException {
+        if (start == null && backup.isOn()) {
+            backup.refresh(CONDITION_PATIENCE);
         }
-        backup.refresh(CONDITION_PATIENCE);
-        erasuresOnDisk(target, false, (shard, erasure) -> {
-            if (erasure.pending() || backup.isPending(shard == null ? target.shard() : shard, erasure.sequence())) {
-                visitor.take(shard, pending(erasure));
-            } else if (!pendingOnly) {
-                visitor.take(shard, erasure);
+        NodeShards all = target.all() ? shards : null;
+        int lastShard = all == null ? target.shard() : all.count() - 1;
+        ErasurePosition next = start == null ? new ErasurePosition(target.shard(), 0) : start;
+        if (next.shard() < target.shard() || next.shard() > lastShard) {
+            throw new IllegalArgumentException("the cursor belongs to another list: start again without a cursor");
+        }
+        int left = limit;
+        // Only the end of a shard lets a page go on, so a page that is large in bytes ends early.
+        do {
+            int shard = next.shard();
+            long from = next.from();
+            int count = left;
+            long pendingFrom = backup.pendingFrom(shard);
+            ErasurePage page = all == null
+                    ? node.ledger(shard).database().erasurePage(pendingOnly, pendingFrom, from, count)
+                    : anywhere()
+                            .call(shard, replica -> ErasurePages.of(replica, pendingOnly, pendingFrom, from, count));
+            for (Erasure erasure : page.erasures()) {
+                visitor.take(all == null ? null : shard, erasure);
             }
-        });
-    }
-
-    private static Erasure pending(Erasure erasure) {
-        return new Erasure(
-                erasure.sequence(),
-                erasure.erasedSequence(),
-                erasure.table(),
-                erasure.key(),
-                erasure.reason(),
-                erasure.author(),
-                erasure.timestamp(),
-                true);
-    }
-
-    private void erasuresOnDisk(LedgerTarget target, boolean pendingOnly, ErasureVisitor visitor) throws IOException {
-        if (shards == null || !target.all()) {
-            node.ledger(target.shard()).database().erasures(pendingOnly, erasure -> visitor.take(null, erasure));
-        }
-        for (int shard = 0; shards != null && target.all() && shard < shards.count(); shard++) {
-            long last = -1;
-            Reporter.Erasures found;
-            do {
-                long after = last;
-                found = anywhere().call(shard, reporter -> reporter.erasures(pendingOnly, after));
-                for (Erasure erasure : found.page()) {
-                    visitor.take(shard, erasure);
-                    last = erasure.erasedSequence();
-                }
-            } while (found.more());
-        }
+            left -= page.erasures().size();
+            if (page.next() >= 0) {
+                next = new ErasurePosition(shard, page.next());
+            } else {
+                next = shard == lastShard ? null : new ErasurePosition(shard + 1, 0);
+            }
+        } while (next != null && next.from() == 0 && left > 0);
         target.guard().now().requireAudit();
+        return next;
     }
 
     /** The indexes that the caller may see. */

@@ -2,6 +2,7 @@ package io.blockdb.server.admin;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Erasure;
+import io.blockdb.db.ErasurePage;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.ShardReport;
@@ -22,8 +23,11 @@ interface Reporter {
 
     ShardReport verify(Scope scope) throws IOException;
 
-    /** The next erasures, ordered by the sequence of the erased entry. */
+    /** The next erasures, ordered by the sequence of the erased entry. Members of 0.3.0 know only this form. */
     Erasures erasures(boolean pendingOnly, long afterSequence) throws IOException;
+
+    /** As {@code BlockDb.erasurePage}. */
+    ErasurePage erasurePage(boolean pendingOnly, long pendingFrom, long from, int countMax) throws IOException;
 
     Indexes indexes() throws IOException;
 

@@ -294,8 +294,16 @@ public final class BackupTask implements AutoCloseable {
 
     /** Whether the bucket may still have the value that the entry with a sequence has erased. */
     public boolean isPending(int shard, long erasure) {
-        return backup != null
-                && (backup.erasedBelow().isEmpty() || backup.erasedBelow().get(shard) <= erasure);
+        return erasure >= pendingFrom(shard);
+    }
+
+    /** The first sequence for which {@link #isPending} holds; {@link Long#MAX_VALUE} without a backup. */
+    public long pendingFrom(int shard) {
+        if (backup == null) {
+            return Long.MAX_VALUE;
+        }
+        List<Long> erasedBelow = backup.erasedBelow();
+        return erasedBelow.isEmpty() ? 0 : erasedBelow.get(shard);
     }
 
     /** Waits until an erasure is no longer pending, or the time is over. */

@@ -12,6 +12,7 @@ record AskingAboutMembers(Asking asking) {
         asking.request("clusterAdd").expect(200);
         asking.request("clusterRemove").expect(200);
         asking.request("erase").expect(200);
+        asking.request("eraseRevisions").expect(200);
         asking.request("clusterHealth").expect(200);
         server.changeMembers(false);
     }

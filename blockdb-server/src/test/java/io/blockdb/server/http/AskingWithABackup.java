@@ -20,6 +20,9 @@ record AskingWithABackup(Asking asking) {
             asking.request("erase")
                     .body("{\"table\":\"people\",\"key\":\"ann\",\"reason\":\"asked\"}")
                     .expect(200);
+            asking.request("eraseRevisions")
+                    .body("{\"table\":\"people\",\"key\":\"ann\",\"revisions\":\"all\",\"reason\":\"asked\"}")
+                    .expect(200);
             asking.request("health").expect(200);
         }
     }

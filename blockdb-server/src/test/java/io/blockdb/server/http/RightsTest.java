@@ -133,7 +133,7 @@ class RightsTest {
                     rows(AUDITS, "GET /api/v1/erasures", "GET /api/v1/auth/principals", "GET /api/v1/auth/tokens"),
                     rows(ADMIN, "POST /api/v1/tables", "POST /api/v1/tables/{name}", "PATCH /api/v1/tables/{name}"),
                     rows(ADMIN, "POST /api/v1/indexes", "DELETE /api/v1/indexes/{name}", "POST /api/v1/erase"),
-                    rows(ADMIN, "POST /api/v1/implicit-tables"),
+                    rows(ADMIN, "POST /api/v1/erase/revisions", "POST /api/v1/implicit-tables"),
                     rows(ADMIN, "GET /api/v1/tables/{name}/due?erase_after=1d"),
                     rows(AUDITS, "GET /api/v1/holds"),
                     rows(ADMIN, "POST /api/v1/holds", "POST /api/v1/holds/{name}/release"),

@@ -117,6 +117,7 @@ class ShardReportsTest {
             List<String> erased = column(server.get("/api/v1/erasures"), "erasures", "key");
             // The list also has the copies that the batch has prepared.
             assertEquals(keys, erased.stream().filter(keys::contains).toList());
+            assertEquals(erased, ErasureRoutesTest.keysOneByOne(server));
             totals(server);
             duties(server, "node" + number);
             verifying(server, cluster.layout());

@@ -225,6 +225,25 @@ final class ShardsTest {
     }
 
     @Test
+    void erasesAllRevisionsOnTheMembersOfTheShard() throws Exception {
+        create("clients");
+        expect(201, without(2).post("/api/v1/batch", batch("clients", "secret")));
+        String body = JsonTree.text(
+                Map.of("table", "clients", "key", key("clients", 2), "revisions", "all", "reason", "asked"));
+        assertEquals(
+                "1",
+                expect(200, without(2).post("/api/v1/erase/revisions", body)).field("erased"));
+        await(
+                "it is erased",
+                () -> expect(200, without(2).post("/api/v1/erase/revisions", body))
+                        .field("erased_everywhere")
+                        .equals("true"));
+        assertEquals(
+                Arrays.asList("secret", "secret", null, "secret"),
+                values(without(2).get("/api/v1/scan?table=clients")));
+    }
+
+    @Test
     void aTransactionFailsIfAnotherShardHasChangedWhatItRead() throws Exception {
         create("tx");
         for (int status : List.of(200, 409)) {

@@ -11,9 +11,11 @@ import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiConnection;
+import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.ErasureList;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.client.wire.TxCalls;
@@ -26,10 +28,12 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.ProvedTables;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StateProof;
@@ -37,6 +41,7 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.Wanted;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.EntryKey;
+import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Maintenance;
@@ -56,6 +61,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -176,17 +182,35 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
             TableName table, byte[] key, long sequence, String reason, String named, @Nullable Duration patience)
             throws IOException {
         return execute(AdminCalls.erase(table, key, sequence, reason, RemoteStore.onBehalfOf(named), patience)
-                .map(done -> new ErasedValue(
-                        AdminCalls.commit(done),
-                        new ErasureCopies(paths(done, "quarantined_copies"), paths(done, "backups")),
-                        done.objectsIfAny(
-                                "members",
-                                each -> new ErasedValue.Member(
-                                        each.text("id"),
-                                        each.isTrue("reachable"),
-                                        each.isTrue("overwritten"),
-                                        each.isTrue("log_purged"))),
-                        done.has("backup_pending") ? done.isTrue("backup_pending") : null)));
+                .map(RemoteDatabase::erased));
+    }
+
+    @Override
+    public ErasedRecord eraseRevisions(
+            TableName table, byte[] key, RevisionScope scope, String reason, String named, @Nullable Duration patience)
+            throws IOException {
+        return execute(AdminCalls.eraseRevisions(table, key, scope, reason, RemoteStore.onBehalfOf(named), patience)
+                        .map(done -> new ErasedRecord(
+                                done.number("erased"),
+                                done.number("remaining"),
+                                done.has("sequence_number") ? erased(done) : null))
+                        .orEmptyIf(ApiProblem::isUnknownRoute))
+                .orElseThrow(() -> new IOException("the server, or the member that holds this key, cannot erase several"
+                        + " revisions at once: upgrade it, or erase each one with --sequence"));
+    }
+
+    private static ErasedValue erased(ResponseFields done) throws IOException, MalformedException {
+        return new ErasedValue(
+                AdminCalls.commit(done),
+                new ErasureCopies(paths(done, "quarantined_copies"), paths(done, "backups")),
+                done.objectsIfAny(
+                        "members",
+                        each -> new ErasedValue.Member(
+                                each.text("id"),
+                                each.isTrue("reachable"),
+                                each.isTrue("overwritten"),
+                                each.isTrue("log_purged"))),
+                done.has("backup_pending") ? done.isTrue("backup_pending") : null);
     }
 
     private static List<Path> paths(ResponseFields done, String name) throws IOException {
@@ -196,8 +220,15 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     @Override
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
         for (LedgerId ledger : ledgers()) {
-            for (Erasure erasure : execute(AdminCalls.erasures(pendingOnly).in(ledger))) {
-                visitor.erasure(erasure);
+            ErasureList list = new ErasureList(ledger, pendingOnly);
+            Optional<ErasureList.Page> first = execute(list.first());
+            ErasureList.Page page = first.isPresent() ? first.get() : execute(list.whole());
+            while (page != null) {
+                for (Erasure erasure : page.erasures()) {
+                    visitor.erasure(erasure);
+                }
+                String cursor = page.cursor();
+                page = cursor == null ? null : execute(list.next(cursor));
             }
         }
     }

@@ -106,7 +106,7 @@ public record Api(
                         new BlockResource(targets, read, ledgers.blocks()).routes(),
                         new ActivityResource(targets, ledgers.activity()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
-                        new MaintenanceResource(targets, ledgers.maintenance(), ledgers.reports()).routes(),
+                        new MaintenanceResource(targets, ledgers.maintenance(), ledgers.reports(), config).routes(),
                         new HealthResource(node, monitoring, ledgers.reports(), ledgers.backup(), gate).routes(),
                         new StatsResource(node, monitoring, ledgers.reports()).routes(),
                         new ClusterResource(node, ledgers.members()).routes(),

@@ -1,12 +1,17 @@
 package io.blockdb.server.http.routes;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.KeyRotation;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.proof.Receipt;
 import io.blockdb.server.admin.MaintenanceService;
 import io.blockdb.server.admin.ReportService;
+import io.blockdb.server.admin.ReportService.ErasurePosition;
+import io.blockdb.server.config.LimitSettings;
+import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestBodyReader;
@@ -17,10 +22,13 @@ import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.http.json.PaginationCursor;
 import io.blockdb.server.http.json.RecordJson;
+import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
@@ -28,8 +36,10 @@ import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -37,11 +47,18 @@ import java.util.List;
  *
  * <p>Threading: any thread.
  */
-record MaintenanceResource(LedgerResolver targets, MaintenanceService maintenance, ReportService reports) {
+record MaintenanceResource(
+        LedgerResolver targets, MaintenanceService maintenance, ReportService reports, ServerConfig config) {
     /** Has room for a key in base64, and for a reason. */
     private static final int BODY_BYTES_MAX = 256 << 10;
 
     private static final long ERASE_WAIT_MILLIS_MAX = 600_000;
+
+    /** Clients may always ask for so many erasures. A server with smaller pages sends fewer. */
+    private static final int LIMIT_USUAL = 1_000;
+
+    /** Tells the cursor of a list of erasures from that of another listing. */
+    private static final byte[] OF_ERASURES = "_erasures".getBytes(StandardCharsets.US_ASCII);
 
     List<Route> routes() {
         return List.of(
@@ -50,6 +67,11 @@ record MaintenanceResource(LedgerResolver targets, MaintenanceService maintenanc
                         "/api/v1/erase",
                         RouteAccess.ADMIN,
                         RequestBodyReader.first(BODY_BYTES_MAX, this::erase)),
+                new Route(
+                        HandlerType.POST,
+                        "/api/v1/erase/revisions",
+                        RouteAccess.ADMIN,
+                        RequestBodyReader.first(BODY_BYTES_MAX, this::eraseRevisions)),
                 new Route(HandlerType.GET, "/api/v1/erasures", RouteAccess.AUDIT, targets.all(this::erasures)),
                 new Route(HandlerType.POST, "/api/v1/backup", RouteAccess.ADMIN, RequestBodyReader.small(this::backup)),
                 new Route(
@@ -59,72 +81,135 @@ record MaintenanceResource(LedgerResolver targets, MaintenanceService maintenanc
                         RequestBodyReader.small(targets.ledger(this::rotate))));
     }
 
-    private void erase(Context asked) throws IOException {
-        JsonBody body = HttpArguments.body(
-                asked, "table", "key", "encoding", "sequence_number", "reason", "wait_ms", "on_behalf_of", "reference");
-        String author = body.onBehalfOf().toString();
-        TableName table = NameValidator.table(body.text("table"));
-        byte[] key = NameValidator.checkedKey(
-                JsonByteEncoding.named(body.text("encoding")).decode("key", body.requiredText("key")), "the key");
-        String reason = body.requiredText("reason");
-        long named = body.number("sequence_number", -1);
-        long wait = body.number("wait_ms", MaintenanceService.ERASE_PATIENCE.toMillis());
-        if (wait > ERASE_WAIT_MILLIS_MAX) {
-            throw HttpProblem.invalid("wait_ms must be at most " + ERASE_WAIT_MILLIS_MAX);
+    /** What both routes that erase take from their body. */
+    private record Request(TableName table, byte[] key, String reason, String author, Duration patience) {
+        /** @param which the field that chooses among the revisions */
+        static JsonBody body(Context ctx, String which) {
+            return HttpArguments.body(
+                    ctx, "table", "key", "encoding", which, "reason", "wait_ms", "on_behalf_of", "reference");
         }
-        targets.key(asked, table, key, (ctx, target) -> {
-            // This brings the replica up to date, also with a transaction that has just written the key.
-            Moment now = Task.await(target.store().read(ReadPoint.NOW.only(table, key)));
-            Entry newest = named < 0 ? now.get(table, key, EntryDetail.VALUE) : null;
+
+        static Request of(JsonBody body) {
+            String author = body.onBehalfOf().toString();
+            TableName table = NameValidator.table(body.text("table"));
+            byte[] key = NameValidator.checkedKey(
+                    JsonByteEncoding.named(body.text("encoding")).decode("key", body.requiredText("key")), "the key");
+            String reason = body.requiredText("reason");
+            long wait = body.number("wait_ms", MaintenanceService.ERASE_PATIENCE.toMillis());
+            if (wait > ERASE_WAIT_MILLIS_MAX) {
+                throw HttpProblem.invalid("wait_ms must be at most " + ERASE_WAIT_MILLIS_MAX);
+            }
+            return new Request(table, key, reason, author, Duration.ofMillis(wait));
+        }
+
+        /** This brings the replica up to date, also with a transaction that has just written the key. */
+        Moment now(LedgerTarget target) throws IOException {
+            return Task.await(target.store().read(ReadPoint.NOW.only(table, key)));
+        }
+    }
+
+    private void erase(Context asked) throws IOException {
+        JsonBody body = Request.body(asked, "sequence_number");
+        Request request = Request.of(body);
+        long named = body.number("sequence_number", -1);
+        targets.key(asked, request.table, request.key, (ctx, target) -> {
+            Moment now = request.now(target);
+            Entry newest = named < 0 ? now.get(request.table, request.key, EntryDetail.VALUE) : null;
             if (named < 0 && newest == null) {
-                throw EntryJson.notFound(key);
+                throw EntryJson.notFound(request.key);
             }
             long sequence = newest == null ? named : newest.revision().sequence();
-            answer(
-                    ctx,
-                    sequence,
-                    maintenance.of(target).erase(table, key, sequence, reason, author, Duration.ofMillis(wait)));
+            ErasedValue erased = maintenance
+                    .of(target)
+                    .erase(request.table, request.key, sequence, request.reason, request.author, request.patience);
+            HttpReplies.success(ctx, json -> {
+                json.writeNumberField("erased_sequence", sequence);
+                write(json, erased);
+            });
         });
     }
 
-    private static void answer(Context ctx, long sequence, ErasedValue erased) {
-        HttpReplies.success(ctx, json -> {
-            json.writeNumberField("erased_sequence", sequence);
-            EntryJson.commit(json, erased.commit());
-            json.writeBooleanField("carried_out", true);
-            RecordJson.field(json, "quarantined_copies", erased.copies().quarantined());
-            RecordJson.field(json, "backups", erased.copies().backups());
-            Boolean backupPending = erased.backupPending();
-            if (backupPending != null) {
-                json.writeBooleanField("backup_pending", backupPending);
-            }
-            if (!erased.members().isEmpty()) {
-                json.writeBooleanField(
-                        "erased_everywhere",
-                        !Boolean.TRUE.equals(backupPending)
-                                && erased.members().stream().allMatch(ErasedValue.Member::done));
-                RecordJson.field(json, "members", erased.members());
-            }
+    /** A route of its own, so that no older server can take the request for one that erases the newest value. */
+    private void eraseRevisions(Context asked) throws IOException {
+        JsonBody body = Request.body(asked, "revisions");
+        Request request = Request.of(body);
+        RevisionScope scope = RevisionScope.parse(InputSanitizer.text(body.requiredText("revisions")));
+        targets.key(asked, request.table, request.key, (ctx, target) -> {
+            Moment unused = request.now(target);
+            ErasedRecord done = maintenance
+                    .of(target)
+                    .eraseRevisions(
+                            request.table, request.key, scope, request.reason, request.author, request.patience);
+            HttpReplies.success(ctx, json -> {
+                json.writeNumberField("erased", done.erased());
+                json.writeNumberField("remaining", done.remaining());
+                ErasedValue last = done.last();
+                if (last != null) {
+                    write(json, last);
+                }
+            });
         });
     }
 
+    private static void write(JsonGenerator json, ErasedValue erased) throws IOException {
+        EntryJson.commit(json, erased.commit());
+        json.writeBooleanField("carried_out", true);
+        RecordJson.field(json, "quarantined_copies", erased.copies().quarantined());
+        RecordJson.field(json, "backups", erased.copies().backups());
+        Boolean backupPending = erased.backupPending();
+        if (backupPending != null) {
+            json.writeBooleanField("backup_pending", backupPending);
+        }
+        if (!erased.members().isEmpty()) {
+            json.writeBooleanField(
+                    "erased_everywhere",
+                    !Boolean.TRUE.equals(backupPending)
+                            && erased.members().stream().allMatch(ErasedValue.Member::done));
+            RecordJson.field(json, "members", erased.members());
+        }
+    }
+
+    /** Without a limit and a cursor, the answer has all pages. */
     private void erasures(Context ctx, LedgerTarget target) throws IOException {
         boolean pending = HttpArguments.flag(ctx, "pending");
+        String cursor = ctx.queryParam("cursor");
+        boolean paged = cursor != null || ctx.queryParam("limit") != null;
+        int most = paged ? config.get(LimitSettings.PAGE_ENTRIES) : LIMIT_USUAL;
+        int limit = (int) Math.min(most, HttpArguments.number(ctx, "limit", 1, Math.max(most, LIMIT_USUAL), most));
+        ErasurePosition start = cursor == null ? null : position(PaginationCursor.parse(cursor, target.ledger()));
         List<String> ledgers = target.guard().store().ledgers();
         HttpReplies.large(ctx, json -> {
             json.writeArrayFieldStart("erasures");
-            reports.erasures(target, pending, (shard, erasure) -> {
-                json.writeStartObject();
-                if (shard != null) {
-                    json.writeNumberField("shard", shard);
-                    json.writeStringField("ledger_id", ledgers.get(shard));
-                }
-                EntryJson.key(json, erasure.key(), JsonByteEncoding.TEXT);
-                RecordJson.fields(json, erasure);
-                json.writeEndObject();
-            });
+            ErasurePosition next = start;
+            do {
+                next = reports.erasures(target, pending, next, limit, (shard, erasure) -> {
+                    json.writeStartObject();
+                    if (shard != null) {
+                        json.writeNumberField("shard", shard);
+                        json.writeStringField("ledger_id", ledgers.get(shard));
+                    }
+                    EntryJson.key(json, erasure.key(), JsonByteEncoding.TEXT);
+                    RecordJson.fields(json, erasure);
+                    json.writeEndObject();
+                });
+            } while (next != null && !paged);
             json.writeEndArray();
+            if (paged) {
+                json.writeStringField("cursor", next == null ? null : cursor(target.ledger(), next));
+            }
         });
+    }
+
+    /** The cursor has the shard in place of a height. */
+    private static String cursor(String ledger, ErasurePosition next) {
+        return new PaginationCursor(ledger, next.shard(), next.from(), OF_ERASURES).text();
+    }
+
+    private static ErasurePosition position(PaginationCursor cursor) {
+        if (!Arrays.equals(cursor.key(), OF_ERASURES) || cursor.height() > Integer.MAX_VALUE) {
+            throw PaginationCursor.bad();
+        }
+        return new ErasurePosition((int) cursor.height(), cursor.sequence());
     }
 
     private void backup(Context ctx) throws IOException {

@@ -2,6 +2,7 @@
 
 import { change, openForm } from "./admin.js";
 import { toBase64 } from "./client/codec.js";
+import { isMissingRoute } from "./client/errors.js";
 import { html } from "./lit/lit-html.js";
 import { notice, selectField, stored, time } from "./parts.js";
 import { inTurn } from "./proofs.js";
@@ -13,10 +14,17 @@ import { fieldsView } from "./values.js";
  * @typedef {import("./revisions.js").Revision} Revision
  * @typedef {{backups: string[], quarantined_copies: string[], backup_pending?: boolean,
  *   members?: {id: string, reachable: boolean, overwritten: boolean, log_purged: boolean}[]}} Erased
+ * @typedef {Partial<Erased> & {erased: number, remaining: number}} ErasedRevisions
  * @typedef {{revision: Revision, erased?: Erased, error?: unknown}} Outcome
  */
 
 const UNSEEN = "BlockDB cannot erase from exports, evidence files, snapshots of a disk, or older backups.";
+
+/** Of a longer history, the form lists only the oldest values. */
+const LISTED_MAX = 200;
+
+/** @type {Record<string, string>} The choices that the server carries out in one call. */
+const SCOPES = { all: "all values", older: "all values but the newest" };
 
 /** @type {(revision: Revision, keep?: string) => boolean} The server decides by its own clock, and rounds years up to days. */
 function isRetained({ timestamp = 0 }, keep = "") {
@@ -27,8 +35,8 @@ function isRetained({ timestamp = 0 }, keep = "") {
   return seconds !== undefined && timestamp + seconds * 1e6 > Date.now() * 1000;
 }
 
-/** @param {Erased} erased */
-const remainsOf = ({ backups, quarantined_copies: copies, backup_pending: pending, members = [] }) => [
+/** @param {Partial<Erased>} erased */
+const remainsOf = ({ backups = [], quarantined_copies: copies = [], backup_pending: pending, members = [] }) => [
   ...members
     .filter((member) => !(member.overwritten && member.log_purged))
     .map(({ id, reachable }) =>
@@ -41,14 +49,22 @@ const remainsOf = ({ backups, quarantined_copies: copies, backup_pending: pendin
   ...copies.map((copy) => `A repair has left the file ${copy}, which may still have the value.`),
 ];
 
+/** @param {number} left */
+const stillHas = (left) =>
+  left > 0 ? [`The record still has ${counted(left, "value")}, which may have the same data.`] : [];
+
 /** @type {(page: import("./page.js").Page, record: Revision) => Promise<string[]>} Somebody may have written meanwhile. */
 async function remainsInRecord({ db }, { table, key }) {
   let left = 0;
   for await (const { value } of db.history(key, { table })) {
     left += value ? 1 : 0;
   }
-  return left > 0 ? [`The record still has ${counted(left, "value")}, which may have the same data.`] : [];
+  return stillHas(left);
 }
+
+/** @param {string[]} remains */
+const remainsView = (remains) => html`${remains.map((one) => notice("warn", stored(one, 2000)))}
+  <p>${remains.length === 0 ? "It knows of no copy." : ""} ${UNSEEN}</p>`;
 
 /** @type {(outcomes: Outcome[], inRecord: string[]) => unknown} */
 function reportOf(outcomes, inRecord) {
@@ -57,8 +73,19 @@ function reportOf(outcomes, inRecord) {
   const failed = outcomes.filter(({ erased }) => !erased);
   return html`<p>This server has erased ${done.length} of ${counted(outcomes.length, "value")}.</p>
     ${failed.map(({ revision, error }) => notice("bad", html`The value of ${time(revision.timestamp ?? 0)}: ${explained(error)}`))}
-    ${remains.map((one) => notice("warn", stored(one, 2000)))}
-    <p>${remains.length === 0 ? "It knows of no copy." : ""} ${UNSEEN}</p>`;
+    ${remainsView(remains)}`;
+}
+
+/** @type {(page: import("./page.js").Page, record: Revision, revisions: string, reason: string) => Promise<unknown>} */
+async function eraseRevisions(page, { table, key }, revisions, reason) {
+  const body = { table, key: toBase64(key), encoding: "base64", revisions, reason };
+  const done = /** @type {ErasedRevisions} */ (
+    await change(page, "erase/revisions", { body }).catch((error) => {
+      throw isMissingRoute(error) ? new Error("A member runs an older release. Erase the values one by one.") : error;
+    })
+  );
+  return html`<p>This server has erased ${counted(done.erased, "value")}.</p>
+    ${remainsView([...stillHas(done.remaining), ...remainsOf(done)])}`;
 }
 
 /**
@@ -67,7 +94,8 @@ function reportOf(outcomes, inRecord) {
  * @param {import("./history.js").History} history
  */
 export async function offerErasure(page, { keep }, history) {
-  while (history.more) {
+  // With a rule, only the whole history shows which values are old enough.
+  while (history.more && (keep || history.changes.length < LISTED_MAX)) {
     await history.showMore();
   }
   const revisions = history.changes.map(({ revision }) => revision).toReversed();
@@ -75,10 +103,16 @@ export async function offerErasure(page, { keep }, history) {
   const values = all.filter((one) => !isRetained(one, keep));
   const rule =
     keep && notice("info", `This table keeps each value for ${inWords(keep)}. Nobody can erase a younger one.`, "lock");
-  if (values.length === 0) {
+  if (values.length === 0 && !history.more) {
     return page.dialog("This record has no value to erase", rule);
   }
   const options = values.map((one) => [String(one.sequence), `${timeOf(one.timestamp ?? 0)} (entry ${one.sequence})`]);
+  if (history.more) {
+    options.unshift(...Object.entries(SCOPES));
+  } else if (values.length > 1) {
+    const older = all.slice(all[0] === revisions[0] ? 1 : 0).every((one) => values.includes(one));
+    options.unshift(["", `all ${values.length} erasable values`], ...(older ? [["older", SCOPES.older]] : []));
+  }
   const chosen = (/** @type {string} */ which) => values.filter(({ sequence }) => !which || which === String(sequence));
   /** @type {(revision: Revision, reason: string) => Promise<Outcome>} */
   const erase = (revision, reason) => {
@@ -96,21 +130,30 @@ export async function offerErasure(page, { keep }, history) {
     verb: "Erase for ever",
     next: "Review",
     content: html`${rule}
-      ${selectField("Value", "which", values.length > 1 ? [["", `all ${values.length} erasable values`], ...options] : options)}
+      ${selectField("Value", "which", options)}
       <label>Reason <input name="reason" required pattern=".*\\S.*" /></label>
       <p class="soft">The reason can never be erased, so name no person in it.</p>`,
     warnings(field) {
+      const stays = html`The key, the authors, the times and your reason “${stored(field("reason"))}” stay in the ledger.
+        ${UNSEEN} A member that is down has the value until it returns.`;
+      const scope = SCOPES[field("which")];
+      if (scope) {
+        return [`This erases ${scope}, as the record is when you confirm. Nobody can undo that.`, stays];
+      }
       const [{ value, timestamp = 0 }, ...older] = chosen(field("which"));
       const left = all.length - older.length - 1;
       return [
         html`<p>This erases the value of ${time(timestamp)}${older.length > 0 ? `, and ${counted(older.length, "older one")}` : ""}.
           Nobody can undo that.</p>${value && fieldsView(value)}`,
         left > 0 && `The record keeps ${counted(left, "other value")}, which may have the same data.`,
-        html`The key, the authors, the times and your reason “${stored(field("reason"))}” stay in the ledger. ${UNSEEN}
-          A member that is down has the value until it returns.`,
+        stays,
       ];
     },
     async send(field) {
+      if (SCOPES[field("which")]) {
+        report = await eraseRevisions(page, revisions[0], field("which"), field("reason"));
+        return;
+      }
       const outcomes = await Promise.all(chosen(field("which")).map((one) => erase(one, field("reason"))));
       if (!outcomes.some(({ erased }) => erased)) {
         throw outcomes[0].error;

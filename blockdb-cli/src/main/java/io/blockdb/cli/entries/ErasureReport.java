@@ -1,0 +1,113 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ErrorOutput;
+import io.blockdb.db.Commit;
+import io.blockdb.service.ErasedValue;
+import io.blockdb.text.Text;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * What {@code erase} says about an erasure: where it is recorded, and where the value may still be.
+ *
+ * @param purged the files that {@code --purge-copies} has deleted
+ */
+record ErasureReport(ErasedValue erased, List<Path> purged) {
+    private static final List<Column> COLUMNS = List.of(
+            Column.number("erasure_sequence", ""),
+            Column.number("height", ""),
+            Column.text("block_hash", ""),
+            Column.time("timestamp", ""),
+            Column.flag("existing", ""),
+            Column.number("quarantined_copies", ""),
+            Column.number("backups", ""));
+
+    /** What a cluster adds to {@link #COLUMNS}. */
+    private static final List<Column> OF_CLUSTER =
+            List.of(Column.flag("erased_everywhere", ""), new Column("members", "", Column.Kind.OBJECT));
+
+    /** Appends the fields of the JSON output. */
+    void addTo(List<Column> columns, List<Object> cells) {
+        Commit commit = erased.commit();
+        columns.addAll(COLUMNS);
+        cells.addAll(List.of(
+                commit.sequence(),
+                commit.height(),
+                commit.blockHash().toString(),
+                commit.timestamp(),
+                commit.existing(),
+                (long) erased.copies().quarantined().size(),
+                (long) erased.copies().backups().size()));
+        Boolean backupPending = erased.backupPending();
+        if (backupPending != null) {
+            columns.add(Column.flag("backup_pending", ""));
+            cells.add(backupPending);
+        }
+        if (!erased.members().isEmpty()) {
+            columns.addAll(OF_CLUSTER);
+            cells.add(!Boolean.TRUE.equals(backupPending)
+                    && erased.members().stream().allMatch(ErasedValue.Member::done));
+            cells.add(erased.members().stream().map(ErasureReport::fields).toList());
+        }
+    }
+
+    private static Map<String, Object> fields(ErasedValue.Member member) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("id", member.id());
+        fields.put("reachable", member.reachable());
+        fields.put("overwritten", member.overwritten());
+        fields.put("log_purged", member.logPurged());
+        return fields;
+    }
+
+    /** Says where the value is gone, and where it may remain. */
+    void print(ErrorOutput messages) {
+        printMembers(messages);
+        Boolean backupPending = erased.backupPending();
+        if (backupPending != null) {
+            messages.line(
+                    backupPending
+                            ? "The continuous backup may still have the value; 'erase --pending' lists it until it is gone"
+                            : "The value is gone from the continuous backup");
+        }
+        for (Path file : purged) {
+            messages.line("Removed " + Text.printable(file.toString()));
+        }
+        for (Path file : erased.copies().quarantined()) {
+            messages.line("A copy may remain in " + Text.printable(file.toString()) + "; --purge-copies removes it");
+        }
+        for (Path backup : erased.copies().backups()) {
+            messages.line("A copy may remain in the backup " + Text.printable(backup.toString())
+                    + "; erasures do not change backups");
+        }
+    }
+
+    /** Says on which members of the cluster the value is gone. */
+    private void printMembers(ErrorOutput messages) {
+        List<ErasedValue.Member> members = erased.members();
+        String done = members.stream()
+                .filter(ErasedValue.Member::done)
+                .map(member -> Text.printable(member.id()))
+                .collect(Collectors.joining(", "));
+        if (!done.isEmpty()) {
+            messages.line("The value is gone from the ledger and the Raft log of " + done);
+        }
+        boolean left = false;
+        for (ErasedValue.Member member : members) {
+            if (!member.done()) {
+                left = true;
+                messages.line(Text.printable(member.id())
+                        + (member.reachable()
+                                ? " still has the value in its " + (member.overwritten() ? "Raft log" : "ledger")
+                                : " does not answer; it erases the value when it returns"));
+            }
+        }
+        if (left) {
+            messages.line("Repeat the command to check again");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package io.blockdb.client.wire;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Erasure;
+import io.blockdb.service.ErrorCode;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls that list the erasures of one ledger.
+ *
+ * @param ledger null for a server without shards
+ */
+public record ErasureList(@Nullable LedgerId ledger, boolean pendingOnly) {
+    private static final int LIMIT = 1_000;
+
+    /**
+     * A part of the list.
+     *
+     * @param cursor requests the next part; null if this is the last one
+     */
+    public record Page(List<Erasure> erasures, @Nullable String cursor) {}
+
+    /** The first page. Empty if the server has no pages, as up to release 0.3.0: ask for the {@link #whole} list then. */
+    public ApiCall<Optional<Page>> first() {
+        return call(LIMIT, null).orEmpty(ErrorCode.INVALID);
+    }
+
+    /** A later page. */
+    public ApiCall<Page> next(String cursor) {
+        return call(LIMIT, cursor);
+    }
+
+    /** All erasures in one page. */
+    public ApiCall<Page> whole() {
+        return call(null, null);
+    }
+
+    private ApiCall<Page> call(@Nullable Integer limit, @Nullable String cursor) {
+        return ApiRequest.get("/api/v1/erasures")
+                .with("pending", pendingOnly)
+                .with("limit", limit)
+                .with("cursor", cursor)
+                .reading(page -> {
+                    String next = page.textOrNull("cursor");
+                    if (next != null && next.equals(cursor)) {
+                        throw new IOException("the listing makes no progress: the server returned the same cursor");
+                    }
+                    return new Page(page.objects("erasures", ErasureList::erasure), next);
+                })
+                .in(ledger);
+    }
+
+    private static Erasure erasure(ResponseFields each) throws IOException {
+        return new Erasure(
+                each.count("sequence_number"),
+                each.count("erased_sequence"),
+                TableName.of(each.text("table")),
+                each.bytes("key"),
+                each.text("reason"),
+                each.text("author", ""),
+                each.count("timestamp"),
+                each.isTrue("pending"));
+    }
+}

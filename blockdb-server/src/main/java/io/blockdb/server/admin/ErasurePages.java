@@ -1,0 +1,54 @@
+package io.blockdb.server.admin;
+
+import io.blockdb.db.Erasure;
+import io.blockdb.db.ErasurePage;
+import io.blockdb.raft.calls.NotServedException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads a page of erasures from a replica of any release. */
+final class ErasurePages {
+    private ErasurePages() {}
+
+    /** As {@link Reporter#erasurePage}. The page of a member of 0.3.0 may be empty although more follow. */
+    static ErasurePage of(Reporter replica, boolean pendingOnly, long pendingFrom, long from, int countMax)
+            throws IOException {
+        try {
+            return replica.erasurePage(pendingOnly, pendingFrom, from, countMax);
+        } catch (NotServedException unknownCall) {
+            // If the member does not serve the shard at all, this call fails in the same way.
+            Reporter.Erasures found = replica.erasures(pendingOnly && pendingFrom == Long.MAX_VALUE, from - 1);
+            return cut(found, pendingOnly, pendingFrom, countMax);
+        }
+    }
+
+    private static ErasurePage cut(Reporter.Erasures found, boolean pendingOnly, long pendingFrom, int countMax) {
+        List<Erasure> page = new ArrayList<>();
+        long next = -1;
+        for (Erasure erasure : found.page()) {
+            if (page.size() == countMax) {
+                return new ErasurePage(page, next);
+            }
+            if (erasure.pending() || erasure.sequence() >= pendingFrom) {
+                page.add(pending(erasure));
+            } else if (!pendingOnly) {
+                page.add(erasure);
+            }
+            next = erasure.erasedSequence() + 1;
+        }
+        return new ErasurePage(page, found.more() ? next : -1);
+    }
+
+    private static Erasure pending(Erasure erasure) {
+        return new Erasure(
+                erasure.sequence(),
+                erasure.erasedSequence(),
+                erasure.table(),
+                erasure.key(),
+                erasure.reason(),
+                erasure.author(),
+                erasure.timestamp(),
+                true);
+    }
+}

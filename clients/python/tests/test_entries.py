@@ -134,7 +134,8 @@ def test_the_revisions_of_a_record_are_erased(db: Client, name: str) -> None:
     with pytest.raises(blockdb.NotFoundError):
         db.erase_revisions("other", table=name, revisions="all", reason="test")
     older = db.erase_revisions("k", table=name, revisions="older", reason="test")
-    assert (older.erased, older.remaining, found(older.last).pending) == (2, 1, False)
+    assert older.last is not None
+    assert (older.erased, older.remaining, older.last.pending) == (2, 1, False)
     assert [entry.state for entry in db.history("k", table=name)] == ["erased", "erased", "present"]
     everything = db.erase_revisions("k", table=name, revisions="all", reason="test", on_behalf_of="officer")
     assert (everything.erased, everything.remaining) == (1, 0)

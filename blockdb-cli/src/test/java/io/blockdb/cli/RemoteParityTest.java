@@ -482,8 +482,7 @@ class RemoteParityTest {
         }
         same("erase bob -t notes --revisions all --reason asked".split(" "));
         same("erase ada -t notes --revisions older --reason asked".split(" ")).done();
-        same("erase ada -t notes --revisions all --reason asked".split(" "))
-                .done();
+        same("erase ada -t notes --revisions all --reason asked".split(" ")).done();
     }
 
     @Test

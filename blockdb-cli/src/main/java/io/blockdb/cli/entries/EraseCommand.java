@@ -1,9 +1,12 @@
 package io.blockdb.cli.entries;
 
+import io.blockdb.service.ErrorCode;
+import io.blockdb.db.RefusedException;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.definitions.PreviousLedgers;
 import io.blockdb.cli.options.EndUserOption;
 import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.TableOption;
@@ -259,6 +262,7 @@ public final class EraseCommand extends RecordsCommand {
             Moment.History history = db.now().history(name, key, 0, CANDIDATES_MAX, CANDIDATE_BYTES);
             List<Entry> entries = new ArrayList<>(history.revisions());
             Collections.reverse(entries);
+            remind(db);
             if (entries.isEmpty()) {
                 UnknownTable.note(db, name, messages());
                 return ErrorReport.NOT_FOUND.report(messages());
@@ -283,8 +287,11 @@ public final class EraseCommand extends RecordsCommand {
 
     private int erase(String given, TableName name, byte[] key, long number, String why, OutputFormat format)
             throws IOException {
-        ErasureReport report = database()
-                .signing(db -> report(db, db.maintenance().erase(name, key, number, why, author(), patience())));
+        ErasureReport report = database().signing(db -> {
+            ErasedValue erased = db.maintenance().erase(name, key, number, why, author(), patience());
+            remind(db);
+            return report(db, erased);
+        });
         Commit commit = report.erased().commit();
         if (format == OutputFormat.JSON) {
             printJson(name, key, List.of(Column.number("sequence_number", "")), List.of(number), report);
@@ -302,7 +309,16 @@ public final class EraseCommand extends RecordsCommand {
             throws IOException {
         record Result(ErasedRecord counts, @Nullable ErasureReport report) {}
         Result result = database().signing(db -> {
-            ErasedRecord done = db.maintenance().eraseRevisions(name, key, scope, why, author(), patience());
+            ErasedRecord done;
+            try {
+                done = db.maintenance().eraseRevisions(name, key, scope, why, author(), patience());
+            } catch (IOException | RefusedException e) {
+                if (ErrorCode.of(e) == ErrorCode.NOT_FOUND) {
+                    remind(db); // The key may be in an earlier database.
+                }
+                throw e;
+            }
+            remind(db);
             ErasedValue last = done.last();
             return new Result(done, last == null ? null : report(db, last));
         });
@@ -320,6 +336,10 @@ public final class EraseCommand extends RecordsCommand {
             report.print(messages());
         }
         return ExitCode.DONE;
+    }
+
+    private void remind(Database db) {
+        PreviousLedgers.remind(db, messages(), "erasure");
     }
 
     private @Nullable Duration patience() {

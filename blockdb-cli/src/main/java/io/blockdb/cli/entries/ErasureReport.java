@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What {@code erase} says about an erasure: where it is recorded, and where the value may still be.
+ * What the command says about an erasure: where it is recorded, and where the value may still be.
  *
  * @param purged the files that {@code --purge-copies} has deleted
  */

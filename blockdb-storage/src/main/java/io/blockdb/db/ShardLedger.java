@@ -61,6 +61,12 @@ public final class ShardLedger {
     private final WritePath writePath;
     private final LastBlockCache blocks;
 
+    /** Retention asks about each entry of a batch in turn, and must not search the end of the batch each time. */
+    private volatile BatchEnd lastBatchEnd = new BatchEnd(0, -1, null);
+
+    /** The entries of a batch from one on, and the transaction whose outcome the batch has. */
+    private record BatchEnd(long from, long last, @Nullable String transaction) {}
+
     /**
      * A block that must not be read without an entry of another ledger.
      *
@@ -213,13 +219,25 @@ public final class ShardLedger {
 
     /** The id of the transaction whose outcome is in one batch with an entry, or null. */
     public @Nullable String transactionOf(long sequence) throws IOException {
+        BatchEnd known = lastBatchEnd;
+        if (sequence < known.from || sequence > known.last) {
+            known = batchEnd(sequence);
+            lastBatchEnd = known;
+        }
+        return known.transaction;
+    }
+
+    private BatchEnd batchEnd(long sequence) throws IOException {
         LedgerBlock block = blocks.of(sequence);
         int last = (int) (sequence - block.header().firstSequence());
         while (block.leaf(last).joined()) {
             last++;
         }
         EntryLeaf leaf = block.leaf(block.leaf(last).isOf(SystemTables.REQUESTS) ? last - 1 : last);
-        return leaf.isOf(SystemTables.TRANSACTIONS) ? new String(leaf.key(), UTF_8) : null;
+        return new BatchEnd(
+                sequence,
+                block.header().firstSequence() + last,
+                leaf.isOf(SystemTables.TRANSACTIONS) ? new String(leaf.key(), UTF_8) : null);
     }
 
     /**

@@ -1,7 +1,5 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.service.ErrorCode;
-import io.blockdb.db.RefusedException;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
@@ -19,11 +17,13 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.Commit;
 import io.blockdb.db.ErasureCopies;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.Revision;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.service.Entry;
 import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;

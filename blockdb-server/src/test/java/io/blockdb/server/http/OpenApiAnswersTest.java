@@ -293,15 +293,7 @@ class OpenApiAnswersTest {
         ask("erase").expect(200);
         ask("erase").body("{\"key\":\"nowhere\",\"reason\":\"\"}").expect(404);
         ask("erase").body("{\"key\":\"invoice-17\",\"reason\":\"\"}").expect(409);
-        ask("eraseRevisions").expect(200);
-        ask("eraseRevisions")
-                .body("{\"key\":\"nowhere\",\"revisions\":\"all\",\"reason\":\"\"}")
-                .expect(404);
-        ask("eraseRevisions")
-                .body("{\"key\":\"invoice-17\",\"revisions\":\"all\",\"reason\":\"\"}")
-                .expect(409);
-        ask("erasures").expect(200);
-        ask("erasures").with("limit", 1).expect(200);
+        new AskingAboutErasures(asking).everything();
         ask("diff").with("table", "customers").expect(200);
         ask("activity").with("table", "_credentials").expect(400);
         ask("activity").with("from", 1_000_000).expect(404);

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import static io.blockdb.db.ProvedFixture.bytes;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,12 +16,14 @@ import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /** A scan of a table finds all its entries whatever has happened to {@code index/SPANS}, and skips the other tables. */
@@ -161,6 +164,46 @@ class TableScannerTest {
                 assertScansAreWhole(db);
             }
         }
+    }
+
+    @Test
+    void verifyFindsAFileThatIsDamagedOrHidesATableAndRepairDeletesIt() throws IOException {
+        MemoryFileSystem files = new MemoryFileSystem();
+        try (BlockDb db = open(files)) {
+            db.put(RARE, bytes("k"), bytes("v"));
+            write(db, 100);
+            new Quiet(db).await();
+        }
+        assertEquals(List.of(), damagedFiles(files));
+        byte[] content = files.content(SPANS);
+        content[new String(content, ISO_8859_1).indexOf("rare")] = 'c';
+        files.setContent(SPANS, content);
+        assertEquals(List.of("index/SPANS"), damagedFiles(files));
+
+        CRC32C checksum = new CRC32C();
+        checksum.update(content, 0, content.length - Integer.BYTES);
+        ByteBuffer.wrap(content).putInt(content.length - Integer.BYTES, (int) checksum.getValue());
+        files.setContent(SPANS, content);
+        assertEquals(List.of("index/SPANS"), damagedFiles(files));
+
+        RepairReport unused = Repair.repair(
+                EngineFixture.ROOT,
+                EngineFixture.options(files),
+                Map.of("index/SPANS", "hides an entry"),
+                null,
+                (done, total) -> {});
+        assertEquals(List.of(), damagedFiles(files));
+        try (BlockDb db = open(files)) {
+            assertScansAreWhole(db);
+        }
+    }
+
+    private static List<String> damagedFiles(MemoryFileSystem files) throws IOException {
+        return BlockDb.verify(EngineFixture.ROOT, EngineFixture.options(files), (done, total, blocks) -> {})
+                .failures()
+                .stream()
+                .map(VerifyReport.Failure::file)
+                .toList();
     }
 
     /** The bytes of the ledger that a scan of a table with five entries reads after a restart. */

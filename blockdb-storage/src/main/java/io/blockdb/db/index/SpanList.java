@@ -78,11 +78,22 @@ final class SpanList {
     /** The first span with a sequence of at least {@code from}, without the sequences before that; or null. */
     @Nullable
     Span next(long from) {
+        int found = firstEndingAfter(from);
+        return found == size ? null : new Span(Math.max(from, firstOf(found)), endOf(found));
+    }
+
+    boolean contains(long sequence) {
+        int found = firstEndingAfter(sequence);
+        return found < size && firstOf(found) <= sequence;
+    }
+
+    /** It searches from the end, because most questions are about the newest entries. */
+    private int firstEndingAfter(long sequence) {
         int found = size;
-        while (found > 0 && endOf(found - 1) > from) {
+        while (found > 0 && endOf(found - 1) > sequence) {
             found--;
         }
-        return found == size ? null : new Span(Math.max(from, firstOf(found)), endOf(found));
+        return found;
     }
 
     private long firstOf(int span) {

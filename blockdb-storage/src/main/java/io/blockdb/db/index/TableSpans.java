@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: {@link #add} on the committer only; everything else from any thread.
  */
-final class TableSpans {
+public final class TableSpans {
     /** The sequence after the last one that was added. */
     private final AtomicLong end;
 
@@ -103,6 +104,16 @@ final class TableSpans {
 
     private static Span earlier(Span one, @Nullable Span other) {
         return other != null && other.first() < one.first() ? other : one;
+    }
+
+    /** Tells for each sequence whether a scan of a table would look at it, as of now. It takes no lock. */
+    public synchronized LongPredicate coverage(TableName table) {
+        long known = storeNewest();
+        SpanList own = new SpanList();
+        SpanList any = new SpanList();
+        own.addAll(tables.getOrDefault(table, own), known);
+        any.addAll(unknown, searched.contains(table) ? 0 : known);
+        return sequence -> sequence >= known || own.contains(sequence) || any.contains(sequence);
     }
 
     /** Whether {@link #next} can be wider than needed from a sequence on, until {@link #searched} is called. */

@@ -34,10 +34,11 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: any thread.
  */
 public final class TableSpansFile {
-    static final String NAME = "SPANS";
+    /** The path in the data directory. */
+    public static final String PATH = "index/SPANS";
 
     private static final Logger LOG = LoggerFactory.getLogger(TableSpansFile.class);
-    private static final String DISPLAY_NAME = "index/" + NAME;
+    private static final String NAME = "SPANS";
     private static final int MAGIC = 0x42444254;
     private static final int VERSION = 1;
 
@@ -84,37 +85,55 @@ public final class TableSpansFile {
         }
         TableSpans stored = null;
         try {
-            stored = read(ledger);
-        } catch (NoSuchFileException e) {
-            LOG.debug("there is no {}, as after an upgrade or a restore", DISPLAY_NAME);
-        } catch (CorruptionException | IllegalArgumentException e) {
-            LOG.warn("{} is not used, and the next flush replaces it: {}", DISPLAY_NAME, e.getMessage());
+            stored = read(fileSystem, directory, ledger, begin);
+        } catch (CorruptionException e) {
+            LOG.warn("{} is not used, and the next flush replaces it: {}", PATH, e.reason());
         }
         spans.addEarlier(stored != null ? stored : new TableSpans(0), begin.entries());
         loaded = true;
     }
 
-    /** What the file says; null if it has another version, or does not describe this ledger. */
-    private @Nullable TableSpans read(Ledger ledger) throws IOException {
+    /**
+     * What the file says; null if it is missing, has another version, or does not describe this ledger.
+     *
+     * @param known a point of the ledger. If the file ends there, no block is read
+     * @throws CorruptionException if the file is damaged
+     */
+    public static @Nullable TableSpans read(FileSystem fileSystem, Path directory, Ledger ledger, LedgerPoint known)
+            throws IOException {
         byte[] bytes;
         try (ReadableFile file = fileSystem.openForReading(directory.resolve(NAME))) {
             bytes = new byte[(int) Math.min(file.size(), LENGTH_MAX)];
             int unused = file.read(0, bytes, 0, bytes.length);
+        } catch (NoSuchFileException e) {
+            return null;
         }
         int length = bytes.length - Integer.BYTES;
         if (length < 0 || ByteBuffer.wrap(bytes).getInt(length) != checksum(bytes, length)) {
-            throw new CorruptionException(DISPLAY_NAME, 0, bytes.length, "the checksum is wrong");
+            throw new CorruptionException(PATH, 0, bytes.length, "checksum mismatch (file damaged or truncated?)");
         }
-        ByteReader in = new ByteReader(DISPLAY_NAME, 0, bytes, 0, length);
+        ByteReader in = new ByteReader(PATH, 0, bytes, 0, length);
         if (in.i32() != MAGIC || in.u8() != VERSION) {
             return null;
         }
-        LedgerPoint point = LedgerPoint.decode(in);
-        if (FieldIndexFiles.isAhead(point, ledger)) {
-            return null;
+        try {
+            LedgerPoint point = LedgerPoint.decode(in);
+            return isOf(ledger, point, known) ? TableSpans.decode(in, point.entries()) : null;
+        } catch (IllegalArgumentException e) {
+            throw new CorruptionException(PATH, 0, bytes.length, "violates a rule: " + e.getMessage(), e);
         }
-        LedgerPoint own = point.blocks() == begin.blocks() ? begin : ledger.pointAt(point.blocks());
-        return own.lastHash().equals(point.lastHash()) ? TableSpans.decode(in, own.entries()) : null;
+    }
+
+    private static boolean isOf(Ledger ledger, LedgerPoint point, LedgerPoint known) throws IOException {
+        if (FieldIndexFiles.isAhead(point, ledger)) {
+            return false;
+        }
+        try {
+            LedgerPoint own = point.blocks() == known.blocks() ? known : ledger.pointAt(point.blocks());
+            return own.lastHash().equals(point.lastHash()) && own.entries() == point.entries();
+        } catch (CorruptionException ofLedger) {
+            return false; // That is no damage of this file.
+        }
     }
 
     /**

@@ -12,6 +12,7 @@ import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.index.FieldIndex;
+import io.blockdb.db.index.TableSpansFile;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerCopy;
@@ -322,7 +323,7 @@ public final class DatabaseRepair {
     private boolean discardDerived(DataDirectory data, Quarantine quarantine, boolean all) throws IOException {
         List<String> damaged = new ArrayList<>();
         for (String file : findings.keySet()) {
-            if (file.startsWith(FrameIndexFile.DIRECTORY)) {
+            if (file.startsWith(FrameIndexFile.DIRECTORY) || file.equals(TableSpansFile.PATH)) {
                 delete(file);
                 steps.add(new RepairReport.Step(file, "deleted; the open database writes it again"));
             } else if (isDerived(file)) {

@@ -11,10 +11,12 @@ import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.KnownBackups;
+import io.blockdb.db.index.TableSpansFile;
 import io.blockdb.db.rules.SystemTableHistory;
 import io.blockdb.db.signing.LocalAnchor;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.UncachedFile;
+import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerScanner;
 import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
@@ -158,6 +160,16 @@ final class FilesAudit {
                 .filter(name -> name.endsWith(".sst"))
                 .findFirst()
                 .orElse(null);
+    }
+
+    /** Reads the spans of the tables, and returns the check of their content. */
+    SpansCheck spans(Ledger ledger) throws IOException {
+        try {
+            return new SpansCheck(TableSpansFile.read(fileSystem, directory.index(), ledger, Ledger.GENESIS));
+        } catch (CorruptionException e) {
+            damages.add(failure(TableSpansFile.PATH, e));
+            return new SpansCheck(null);
+        }
     }
 
     /** Checks the list of known backups, which erasures rely on. */

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,7 @@ final class IndexComparison {
     private final AuditState state;
     private final Path root;
     private final IndexContent content;
+    private final SpansCheck spans;
     private final VerifyScope scope;
     private final ReadThrottle progress;
     private final ReadThrottle throttle;
@@ -90,6 +92,7 @@ final class IndexComparison {
             PinnedSstables tables,
             Path root,
             IndexContent content,
+            SpansCheck spans,
             VerifyScope scope,
             AuditState state,
             long begin,
@@ -98,6 +101,7 @@ final class IndexComparison {
         this.tables = tables;
         this.root = root;
         this.content = content;
+        this.spans = spans;
         this.scope = scope;
         this.state = state;
         this.hashKey = state.hashKey;
@@ -210,6 +214,7 @@ final class IndexComparison {
 
     private @Nullable Failure read(SstableInfo file, KeyRange range) throws IOException {
         ExpiryIndex expiries = content.version().expiries();
+        ObjLongConsumer<byte[]> spansChecker = spans.newChecker();
         ThreadSums polled = idle.poll();
         ThreadSums side = polled != null ? polled : newSide();
         Failure failure = readFile(file, new Sink(file) {
@@ -229,6 +234,7 @@ final class IndexComparison {
                 } else if (sequence >= begin && scope.covers(key) && range.has(key)) {
                     side.hash.ofIndex(key, 0, key.length, sequence, page, offset, length);
                     side.sums.add(sequence, side.hash);
+                    spansChecker.accept(key, sequence);
                     long expiresAt = IndexValue.expiresAt(page, offset, length);
                     if (expiresAt != 0
                             && expiries != null

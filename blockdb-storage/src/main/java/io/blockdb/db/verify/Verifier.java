@@ -468,9 +468,10 @@ public final class Verifier {
             LedgerAudit audit,
             RulesAudit rules)
             throws IOException {
+        SpansCheck spans = files.spans(ledger);
         IndexComparison index = new IndexComparison(
-                tables, directory.root(), content, scope, state, start.entries(), this::ledgerRead, throttle);
-        boolean whole = index.read(pool, damages, pause(state, List::of));
+                tables, directory.root(), content, spans, scope, state, start.entries(), this::ledgerRead, throttle);
+        boolean whole = index.read(pool, damages, pause(state, spans::failures));
         EntrySums sums = state.ledgerSums;
         List<Integer> differing = new ArrayList<>(sums.differing(index.sums()));
         long sound = Math.min(audit.soundEntries(), audit.end().entries());
@@ -494,8 +495,11 @@ public final class Verifier {
             }
         } else if (sound < content.end()) {
             damages.note("The index was compared with the ledger only up to the damage.");
-        } else if (start.isGenesis() && damages.isEmpty()) {
-            checkUnique(content, rules);
+        } else {
+            spans.failures().forEach(damages::add);
+            if (start.isGenesis() && damages.isEmpty()) {
+                checkUnique(content, rules);
+            }
         }
         return index.isDirect();
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.stream.Stream;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.testing.Sample;
@@ -185,6 +186,9 @@ class TamperTest {
                 // Without the second one, the tree's files are ignored and written again. No answer depends on the
                 // third one.
                 assertTrue(verify(changed).valid());
+            } else if (file.endsWith("index/SPANS")) {
+                // Scans read more without it, and find the same. TableScannerTest shows that.
+                assertTrue(verify(changed).valid());
             } else if (file.toString().endsWith(".pem")) {
                 // A copy without its private key gives the same answers and proofs. The report says that it cannot
                 // sign.
@@ -225,7 +229,7 @@ class TamperTest {
             MemoryFileSystem changed = copy();
             changed.setContent(file, old);
             VerifyReport report = verify(changed);
-            if (file.endsWith("HEAD") || file.endsWith("tree/STATE") || file.endsWith("ANCHOR")) {
+            if (Stream.of("HEAD", "tree/STATE", "ANCHOR", "index/SPANS").anyMatch(file::endsWith)) {
                 // An older record is still true, because blocks are never removed from a ledger or its tree.
                 assertTrue(report.valid(), report::toString);
             } else if (file.endsWith("MANIFEST") && report.valid()) {
@@ -251,7 +255,12 @@ class TamperTest {
             if (twin != null && matters(file)) {
                 MemoryFileSystem changed = copy();
                 changed.setContent(file, other.content(twin));
-                check(changed, "foreign", file);
+                if (file.endsWith("index/SPANS")) {
+                    // It names a block that this ledger lacks, so nothing uses it.
+                    assertTrue(verify(changed).valid());
+                } else {
+                    check(changed, "foreign", file);
+                }
             }
         }
     }

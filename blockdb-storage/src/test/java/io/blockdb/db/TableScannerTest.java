@@ -167,7 +167,7 @@ class TableScannerTest {
     }
 
     @Test
-    void verifyFindsAFileThatIsDamagedOrHidesATableAndRepairDeletesIt() throws IOException {
+    void verifyFindsAFileThatIsDamagedOrHidesATableAndRepairRemovesIt() throws IOException {
         MemoryFileSystem files = new MemoryFileSystem();
         try (BlockDb db = open(files)) {
             db.put(RARE, bytes("k"), bytes("v"));

@@ -323,9 +323,13 @@ public final class DatabaseRepair {
     private boolean discardDerived(DataDirectory data, Quarantine quarantine, boolean all) throws IOException {
         List<String> damaged = new ArrayList<>();
         for (String file : findings.keySet()) {
-            if (file.startsWith(FrameIndexFile.DIRECTORY) || file.equals(TableSpansFile.PATH)) {
+            if (file.startsWith(FrameIndexFile.DIRECTORY)) {
                 delete(file);
                 steps.add(new RepairReport.Step(file, "deleted; the open database writes it again"));
+            } else if (file.equals(TableSpansFile.PATH)) {
+                quarantine.keep(file, findings.getOrDefault(file, ""));
+                delete(file);
+                steps.add(new RepairReport.Step(file, "moved to quarantine; the next flush writes it again"));
             } else if (isDerived(file)) {
                 damaged.add(file);
             }

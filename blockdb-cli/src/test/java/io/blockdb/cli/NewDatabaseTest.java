@@ -156,6 +156,20 @@ class NewDatabaseTest {
             assertRefused(run(reader, "export --definitions -o " + file), 1, "requires the role admin");
             assertFalse(Files.exists(file));
             assertRefused(run(reader, "import --definitions " + exported), 1, "requires the role admin");
+
+            HttpRequest upload = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port()
+                            + "/api/v1/import?table=t&format=jsonl&skip_failed=true"))
+                    .header("Authorization", "Bearer " + token)
+                    .header("Content-Type", "application/x-ndjson")
+                    .POST(HttpRequest.BodyPublishers.ofFile(exported))
+                    .build();
+            HttpResponse<String> refusal = HttpClient.newBuilder()
+                    .version(HttpClient.Version.HTTP_1_1)
+                    .build()
+                    .sendAsync(upload, HttpResponse.BodyHandlers.ofString())
+                    .join();
+            assertEquals(400, refusal.statusCode(), refusal.body());
+            assertContains(refusal.body(), "import --definitions");
         }
     }
 
@@ -280,6 +294,9 @@ class NewDatabaseTest {
                 + ok(old, "checkpoint").lines().findFirst().orElseThrow().replaceAll(".*/", "");
         assertRefused(run(next, "hold place new --table people --reason r"), 0, reminder + "): repeat the hold there");
         assertRefused(run(next, "hold release new"), 0, "repeat the release there");
+        assertRefused(run(next, "erase bob/1 -t people"), 1, "repeat the erasure there");
+        ok(next, "put bob/1 again -t people");
+        assertRefused(erase(next, "people", "bob/1"), 0, "repeat the erasure there");
     }
 
     @Test
@@ -363,6 +380,8 @@ class NewDatabaseTest {
                 type = answer.headers().firstValue("Content-Type").orElseThrow();
             }
             exchange.getResponseHeaders().set("Content-Type", type);
+            // On a connection that stays open, this server delays each body until its header is acknowledged.
+            exchange.getResponseHeaders().set("Connection", "close");
             exchange.sendResponseHeaders(status, body.length);
             exchange.getResponseBody().write(body);
             exchange.close();

@@ -11,10 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.LongConsumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,7 +87,7 @@ public final class LedgerRepairer {
      * @param valuesLost sequence numbers of values that neither the ledger nor the copy has, and that no readable entry
      *     erased
      */
-    public record Result(List<SegmentRepairPlan> plans, List<LostRange> lost, SortedSet<Long> valuesLost) {}
+    public record Result(List<SegmentRepairPlan> plans, List<LostRange> lost, SequenceSet valuesLost) {}
 
     /**
      * @param directory the damaged ledger's directory
@@ -154,10 +151,7 @@ public final class LedgerRepairer {
         }
         plans.removeIf(plan -> !plan.changes());
         plans.forEach(plan -> plan.blank(values::isErased));
-        return new Result(
-                List.copyOf(plans),
-                List.copyOf(lost),
-                unexplained.stream().boxed().collect(Collectors.toCollection(TreeSet::new)));
+        return new Result(List.copyOf(plans), List.copyOf(lost), unexplained);
     }
 
     private long lastSegment() throws IOException {

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -259,6 +260,13 @@ class ScrubRestartTest {
         other.corrupt(FIRST_SEGMENT, 200_000, 1);
         other.setContent(SAVED, live(aged(), ROOT).left().content(SAVED));
         assertBeginsAgain(other, ROOT);
+    }
+
+    @Test
+    void aRepairMakesTheRoundBeginAgain() throws IOException {
+        MemoryFileSystem disk = damagedBehind(aged());
+        Repair.repair(ROOT, options(disk), Map.of("ledger/0000000001.seg", "damaged"), null, QUIET);
+        assertBeginsAgain(disk, ROOT);
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.index.TableSpansFile;
+import io.blockdb.db.verify.ScrubFile;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerCopy;
@@ -59,6 +60,9 @@ public final class DatabaseRepair {
     private static final String LEDGER = "ledger/";
     private static final String HEAD = "ledger/HEAD";
 
+    /** The report names so many lost values. One lost segment can have the erasures of a million. */
+    private static final int VALUES_NAMED = 1000;
+
     /** Opens a database and closes it. */
     @FunctionalInterface
     public interface Opener {
@@ -104,6 +108,8 @@ public final class DatabaseRepair {
         boolean rebuild;
         List<Path> unfinished;
         try (DataDirectory data = DataDirectory.open(fileSystem, root, false, false)) {
+            // A repair replaces files that the verification in the background may have passed.
+            delete(ScrubFile.PATH);
             unfinished = Quarantine.unfinished(fileSystem, root);
             boolean mended = repairLedger(data, quarantine);
             if (!losses.isEmpty() || !notRepaired.isEmpty()) {
@@ -219,13 +225,16 @@ public final class DatabaseRepair {
         for (LedgerRepairer.LostRange lost : found.lost()) {
             recordLoss(lost);
         }
-        for (long sequence : found.valuesLost()) {
+        for (long sequence : found.valuesLost().stream().limit(VALUES_NAMED).toArray()) {
             notRepaired.add("The value of sequence " + sequence + " is missing or altered, but no entry erases it"
                     + (good == null
                             ? ""
                             : found.lost().isEmpty()
                                     ? ", and the copy does not contain it"
                                     : "; a lost block may have erased it, so it is not taken from the copy"));
+        }
+        if (found.valuesLost().size() > VALUES_NAMED) {
+            notRepaired.add("The same holds for " + (found.valuesLost().size() - VALUES_NAMED) + " more values");
         }
         return !found.plans().isEmpty();
     }

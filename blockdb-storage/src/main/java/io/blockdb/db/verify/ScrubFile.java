@@ -43,9 +43,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: one thread at a time.
  */
-final class ScrubFile {
+public final class ScrubFile {
     /** The file's path in the data directory. */
-    private static final String PATH = "index/SCRUB";
+    public static final String PATH = "index/SCRUB";
 
     private static final Logger LOG = LoggerFactory.getLogger(ScrubFile.class);
     private static final int MAGIC = 0x42444256;

@@ -3,6 +3,7 @@ package io.blockdb.db;
 import static io.blockdb.db.Ask.bytes;
 import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,6 +25,8 @@ import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -33,6 +36,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -219,6 +224,41 @@ class BulkErasureTest {
             assertFalse(isFound(db, visits.get(1200)));
             assertTrue(isFound(db, visits.get(1201)));
             assertValid(db);
+        }
+    }
+
+    /** Retention erases a fixed part of a table in each round. So a value must cost little in a table of any size. */
+    @Test
+    void retentionWritesABoundedNumberOfBytesForEachValue() throws IOException {
+        for (int due : new int[] {300, 3000}) {
+            long bytes = indexBytesForEachDueValue(due);
+            // A quarter is due. So for each value, two indexes copy three entries of about 40 bytes, and wipe four.
+            assertTrue(bytes > 0 && bytes < 700, "each of " + due + " values wrote " + bytes + " bytes");
+        }
+    }
+
+    private long indexBytesForEachDueValue(int due) throws IOException {
+        MemoryFileSystem files = new MemoryFileSystem();
+        AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:00Z"));
+        Options options = options(files).withClock(now::get);
+        try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
+            fill(db, 1, due);
+            now.set(now.get().plus(Duration.ofHours(2)));
+            write(db, VISITS, 3 * due);
+            db.retention().eraseAfter(VISITS, Duration.ofHours(1), "");
+        }
+        compactIndexes(files);
+        try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
+            // A file is synced when it is complete, and when it is wiped.
+            AtomicLong written = new AtomicLong();
+            files.failWhen((operation, path, number) -> {
+                if (operation == MemoryFileSystem.Operation.SYNC && isOfFieldIndex(path) && isSstable(path)) {
+                    written.addAndGet(assertDoesNotThrow(() -> files.size(path)));
+                }
+                return false;
+            });
+            assertEquals(due, db.retention().eraseDue());
+            return written.get() / due;
         }
     }
 

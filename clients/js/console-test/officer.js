@@ -113,12 +113,12 @@ test("an erasure shows what it removes, and where the value may still be", async
   assert.doesNotMatch(await textOf(page), /Basel|Bern|Chur/);
 
   // Of a long history, the server erases in one call.
-  for (let n = 0; n < 230; n++) {
+  for (let n = 0; n < 110; n++) {
     await server.admin.put("p2", `note ${n}`, { table });
   }
   await visit(page, "record?table=patients&key=p2");
   for (const [which, report] of /** @type {const} */ ([
-    ["older", /erased 229 values\. The record still has 1 value/],
+    ["older", /erased 109 values\. The record still has 1 value/],
     ["all", /erased 1 value\. It knows of no copy/],
   ])) {
     await press(page, "Erase a value");

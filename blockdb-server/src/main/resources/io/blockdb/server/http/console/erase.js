@@ -21,7 +21,7 @@ import { fieldsView } from "./values.js";
 const UNSEEN = "BlockDB cannot erase from exports, evidence files, snapshots of a disk, or older backups.";
 
 /** Of a longer history, the form lists only the oldest values. */
-const LISTED_MAX = 200;
+const LISTED_MAX = 100;
 
 /** @type {Record<string, string>} The choices that the server carries out in one call. */
 const SCOPES = { all: "all values", older: "all values but the newest" };

@@ -22,16 +22,17 @@ class TenantsTest {
     private final Tenants tenants = new Tenants(Sample.size(40, 200), 2000);
     private MemoryFileSystem files = new MemoryFileSystem();
 
-    private BlockDb open() throws IOException {
+    private Options options() {
         Options options = EngineFixture.options(files);
-        return BlockDb.open(
-                EngineFixture.ROOT,
-                options.withSegmentSize(4 << 20)
-                        .withMemtableSizeLimit(4 << 20)
-                        .withRootPauseMillis(0)
-                        .withBackgroundErasure(false)
-                        .withEnvironment(new Environment(
-                                files, micros::get, options.environment().randomness())));
+        return options.withSegmentSize(4 << 20)
+                .withMemtableSizeLimit(4 << 20)
+                .withRootPauseMillis(0)
+                .withBackgroundErasure(false)
+                .withEnvironment(new Environment(files, micros::get, options.environment().randomness()));
+    }
+
+    private BlockDb open() throws IOException {
+        return BlockDb.open(EngineFixture.ROOT, options());
     }
 
     /** It does not ask the database, whose statistics read samples of the ledger. */
@@ -80,6 +81,21 @@ class TenantsTest {
             Tenants.awaitScans(db);
             assertRead("writing", read, 5, ledgerBytes() - before);
         }
+
+        // A reader has no background work. Verify needs all entries in each unique index.
+        for (String name : files.list(EngineFixture.ROOT.resolve("index"))) {
+            if (name.matches("[0-9]+")) {
+                deleteAll(EngineFixture.ROOT.resolve("index").resolve(name));
+            }
+        }
+        try (BlockDb reader = BlockDb.open(EngineFixture.ROOT, options().withReadOnly(true))) {
+            long read = files.segmentBytesRead();
+            assertTrue(reader.indexes().stream().allMatch(index -> index.indexed() == index.entries()));
+            assertRead("listing", read, 5, ledgerBytes());
+        }
+        long beforeVerify = files.segmentBytesRead();
+        assertTrue(BlockDb.verify(EngineFixture.ROOT, options(), (done, total, blocks) -> {}).valid());
+        assertRead("verify", beforeVerify, 8, ledgerBytes());
 
         // As on a new member, each index and each proved table must read everything.
         deleteAll(EngineFixture.ROOT.resolve("index"));

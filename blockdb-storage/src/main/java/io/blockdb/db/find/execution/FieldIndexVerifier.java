@@ -1,5 +1,8 @@
 package io.blockdb.db.find.execution;
 
+import java.util.Collection;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import io.blockdb.db.Options;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
@@ -33,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread, for one run.
  */
 public final class FieldIndexVerifier {
+    private static final Logger LOG = LoggerFactory.getLogger(FieldIndexVerifier.class);
+
     /** How often an index is compared if it changes meanwhile. */
     private static final int ATTEMPTS = 5;
 
@@ -127,6 +132,7 @@ public final class FieldIndexVerifier {
         long erasure = state.index().erasures().newest();
         Map<Long, DeclaredIndex> declared = new TreeMap<>(indexes.current());
         declared.keySet().retainAll(sequences);
+        catchUpUnique(declared.values(), entries);
         Map<Long, FieldIndexAudit> audits = new HashMap<>();
         Set<Long> changed = new TreeSet<>();
         for (Map.Entry<Long, DeclaredIndex> each : declared.entrySet()) {
@@ -157,6 +163,15 @@ public final class FieldIndexVerifier {
                 .forEach(index -> notes.add(
                         "Index " + named(index) + " was not checked, because it kept changing; verify again."));
         return Set.of();
+    }
+
+    /** Lets the unique indexes read what they lack together. Each must have all entries for its check. */
+    private void catchUpUnique(Collection<DeclaredIndex> all, long entries) {
+        try {
+            indexes.addAll(all.stream().filter(DeclaredIndex::isUnique).toList(), entries, (done, total) -> {});
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("an index is tried again by itself, which shows whether it was replaced meanwhile", e);
+        }
     }
 
     /**

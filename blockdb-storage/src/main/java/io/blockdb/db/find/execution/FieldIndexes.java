@@ -1,5 +1,6 @@
 package io.blockdb.db.find.execution;
 
+import java.util.Comparator;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
@@ -165,22 +166,28 @@ public final class FieldIndexes implements AutoCloseable {
         long entries = state.published().entries();
         advanced = entries;
         Collection<DeclaredIndex> all = current().values();
-        List<SharedScan.Scan<DeclaredIndex>> behind = new ArrayList<>();
-        for (DeclaredIndex each : all) {
-            long next = next(each);
-            if (next < entries) {
-                behind.add(new SharedScan.Scan<>(each, next));
-            }
-        }
-        SharedScan.Round round = scans.round(behind, entries, (index, until) -> {
-            boolean unused = add(index, until, PATIENT); // A search may have come first.
-            return !closed && !index.isClosed() && next(index) < entries;
-        });
+        SharedScan.Round round = round(scans, all, entries);
         boolean more = false;
         for (DeclaredIndex each : all) {
             more |= maintain(each);
         }
         return StepResult.moreIf(more || round.moreOrThrow());
+    }
+
+    /** Adds to some indexes a part of what they lack of the first entries. */
+    private SharedScan.Round round(SharedScan<DeclaredIndex> scan, Collection<DeclaredIndex> indexes, long entries)
+            throws IOException {
+        List<SharedScan.Scan<DeclaredIndex>> behind = new ArrayList<>();
+        for (DeclaredIndex each : indexes) {
+            long next = next(each);
+            if (next < entries && !each.isClosed() && each.index().takesMore()) {
+                behind.add(new SharedScan.Scan<>(each, next));
+            }
+        }
+        return scan.round(behind, entries, (index, until) -> {
+            boolean unused = add(index, until, PATIENT); // A search may have come first.
+            return !closed && next(index) < entries;
+        });
     }
 
     /** The index has all entries of its table before this sequence. */
@@ -203,11 +210,16 @@ public final class FieldIndexes implements AutoCloseable {
     /** What the slowest index lacks. A reader has no duty that opens the indexes. */
     private long entriesBehind() throws IOException {
         long entries = state.published().entries();
+        return entries - slowest((options.readOnly() ? current() : declared).values(), entries);
+    }
+
+    /** How many of the first entries all these indexes have. */
+    private long slowest(Collection<DeclaredIndex> indexes, long entries) throws IOException {
         long slowest = entries;
-        for (DeclaredIndex each : (options.readOnly() ? current() : declared).values()) {
+        for (DeclaredIndex each : indexes) {
             slowest = Math.min(slowest, next(each));
         }
-        return entries - slowest;
+        return slowest;
     }
 
     /** Whether a failure says that the files of an index are damaged. */
@@ -459,8 +471,11 @@ public final class FieldIndexes implements AutoCloseable {
      * search.
      */
     boolean reaches(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
-        boolean near = lacks(index, entries) <= ADDED_BY_SEARCH_MAX;
-        return (near || (index.isComplete() && !options.readOnly())) && addAll(index, entries, work);
+        return isNear(index, entries) && addAll(index, entries, work);
+    }
+
+    private boolean isNear(DeclaredIndex index, long entries) throws IOException {
+        return (index.isComplete() && !options.readOnly()) || lacks(index, entries) <= ADDED_BY_SEARCH_MAX;
     }
 
     /** Adds all that an index lacks of the first entries. Returns false if it is closed, or a reader has no more memory. */
@@ -478,11 +493,22 @@ public final class FieldIndexes implements AutoCloseable {
      */
     public void build(CopyProgress progress) throws IOException {
         long entries = state.published().entries();
-        for (DeclaredIndex each : current().values()) {
-            while (add(each, entries, PATIENT)) {
-                progress.done(Math.min(entries, each.index().reached().entries()), entries);
-            }
+        Collection<DeclaredIndex> all = current().values();
+        addAll(all, entries, progress);
+        for (DeclaredIndex each : all) {
             each.flush();
+        }
+    }
+
+    /** As {@link #addAll(DeclaredIndex, long, IntConsumer)} for several indexes, which read the ledger together. */
+    void addAll(Collection<DeclaredIndex> indexes, long entries, CopyProgress progress) throws IOException {
+        SharedScan<DeclaredIndex> scan = new SharedScan<>(scanner);
+        for (boolean more = !indexes.isEmpty(); more; ) {
+            more = round(scan, indexes, entries).moreOrThrow();
+            progress.done(slowest(indexes, entries), entries);
+        }
+        for (DeclaredIndex each : indexes) {
+            boolean unused = addAll(each, entries, PATIENT); // It only passes the entries of other tables.
         }
     }
 
@@ -533,12 +559,18 @@ public final class FieldIndexes implements AutoCloseable {
     /** All declared indexes, sorted by table and name. */
     public List<IndexInfo> list() throws IOException {
         long entries = state.published().entries();
-        Map<String, IndexInfo> sorted = new TreeMap<>();
-        for (DeclaredIndex each : current().values()) {
-            boolean unused = reaches(each, entries, PATIENT);
-            sorted.put(each.table() + "/" + each.name(), each.info(entries));
+        Collection<DeclaredIndex> all = current().values();
+        List<DeclaredIndex> near = new ArrayList<>();
+        for (DeclaredIndex each : all) {
+            if (isNear(each, entries)) {
+                near.add(each);
+            }
         }
-        return List.copyOf(sorted.values());
+        addAll(near, entries, (done, total) -> {});
+        return all.stream()
+                .sorted(Comparator.comparing(each -> each.table() + "/" + each.name()))
+                .map(each -> each.info(entries))
+                .toList();
     }
 
     /** Stops the background work and closes the files. */

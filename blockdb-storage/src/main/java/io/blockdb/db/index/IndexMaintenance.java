@@ -504,12 +504,13 @@ public final class IndexMaintenance {
             // Write a manifest first, so that SSTables without a manifest always mean that the manifest was lost.
             commit(IndexVersion.begun(), null);
         }
+        // Both come before the SSTable, so that their failure leaves none behind.
+        ledger.sync();
+        index.tableSpans().save(ledger, frozen.reached());
         long number = newFileNumber();
         ExpiryIndex known = version.expiries();
         ExpiryIndex expiries = known == null ? new ExpiryIndex() : known.copy();
         SstableSummary summary = write(frozen, number, expiries);
-        ledger.sync();
-        index.tableSpans().save(ledger, frozen.reached());
         IndexVersion flushed =
                 version.afterFlush(List.of(CompactionJob.info(summary, 0)), ledger.ledgerId(), frozen.reached());
         // The next open then need not search the flushed entries for pending erasures.

@@ -60,9 +60,7 @@ class ExtremesTest {
             reading.check(db);
             IndexAudit.check(db);
         }
-        for (String name : fileSystem.list(DATA.resolve("index"))) {
-            fileSystem.delete(DATA.resolve("index").resolve(name));
-        }
+        fileSystem.deleteTree(DATA.resolve("index"));
         try (BlockDb db = BlockDb.open(DATA, with.withReadOnly(true))) {
             reading.check(db);
         }

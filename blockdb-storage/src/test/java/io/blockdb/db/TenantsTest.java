@@ -60,13 +60,6 @@ class TenantsTest {
         }
     }
 
-    private void deleteAll(Path path) throws IOException {
-        for (String name : files.isDirectory(path) ? files.list(path) : List.<String>of()) {
-            deleteAll(path.resolve(name));
-        }
-        files.delete(path);
-    }
-
     /** The ledger is twice as large as the cache of its blocks, so only the order of the work can save reads. */
     @Test
     void allTablesTogetherReadTheLedgerAFewTimes() throws IOException {
@@ -85,7 +78,7 @@ class TenantsTest {
         // A reader has no background work. Verify needs all entries in each unique index.
         for (String name : files.list(EngineFixture.ROOT.resolve("index"))) {
             if (name.matches("[0-9]+")) {
-                deleteAll(EngineFixture.ROOT.resolve("index").resolve(name));
+                files.deleteTree(EngineFixture.ROOT.resolve("index").resolve(name));
             }
         }
         try (BlockDb reader = BlockDb.open(EngineFixture.ROOT, options().withReadOnly(true))) {
@@ -98,7 +91,7 @@ class TenantsTest {
         assertRead("verify", beforeVerify, 8, ledgerBytes());
 
         // As on a new member, each index and each proved table must read everything.
-        deleteAll(EngineFixture.ROOT.resolve("index"));
+        files.deleteTree(EngineFixture.ROOT.resolve("index"));
         try (BlockDb db = open()) {
             long read = files.segmentBytesRead();
             Tenants.awaitScans(db);

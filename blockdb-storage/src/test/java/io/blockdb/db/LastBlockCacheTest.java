@@ -24,7 +24,10 @@ class LastBlockCacheTest {
     private static final TableName TABLE = TableName.of("t");
 
     private final Random random = Seed.random();
-    private final MemoryFileSystem files = new MemoryFileSystem();
+
+    /** On Windows no segment is mapped, so all reads are counted. */
+    private final MemoryFileSystem files = MemoryFileSystem.windows();
+
     private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
     private BlockDb open(int segmentSize) throws IOException {
@@ -87,7 +90,7 @@ class LastBlockCacheTest {
         }
     }
 
-    /** Retention visits each block five times: to find, propose, decide, unindex and overwrite its value. */
+    /** Retention visits each block several times: to find, propose, decide, unindex and overwrite its value. */
     @Test
     void retentionDoesNotSearchForEachSmallBlock() throws IOException {
         try (BlockDb db = open(64 << 20)) {

@@ -10,7 +10,6 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.testing.Sample;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +27,8 @@ class TenantsTest {
                 .withMemtableSizeLimit(4 << 20)
                 .withRootPauseMillis(0)
                 .withBackgroundErasure(false)
-                .withEnvironment(new Environment(files, micros::get, options.environment().randomness()));
+                .withEnvironment(new Environment(
+                        files, micros::get, options.environment().randomness()));
     }
 
     private BlockDb open() throws IOException {
@@ -87,7 +87,8 @@ class TenantsTest {
             assertRead("listing", read, 5, ledgerBytes());
         }
         long beforeVerify = files.segmentBytesRead();
-        assertTrue(BlockDb.verify(EngineFixture.ROOT, options(), (done, total, blocks) -> {}).valid());
+        assertTrue(BlockDb.verify(EngineFixture.ROOT, options(), (done, total, blocks) -> {})
+                .valid());
         assertRead("verify", beforeVerify, 8, ledgerBytes());
 
         // As on a new member, each index and each proved table must read everything.

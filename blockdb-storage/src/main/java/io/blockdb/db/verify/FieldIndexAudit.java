@@ -1,6 +1,7 @@
 package io.blockdb.db.verify;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.VerifyReport.Failure;
@@ -11,6 +12,7 @@ import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.StoredValue;
+import io.blockdb.manifest.ExpiryIndex.Span;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.sstable.SstableSink;
 import java.io.IOException;
@@ -33,42 +35,33 @@ public final class FieldIndexAudit {
     private final String name;
     private final TableName table;
     private final IndexKeys keys;
-    private final long end;
+    private final List<Span> compared;
     private final EntryHash hash;
-    private final Sum found = new Sum();
-    private final Sum expected = new Sum();
-
-    /** The sum of the hashes of some entries of an index. */
-    private static final class Sum {
-        long entries;
-        long high;
-        long low;
-
-        void add(EntryHash hash, byte[] key, long sequence, byte[] value, int offset, int length) {
-            hash.ofIndex(key, 0, key.length, sequence, value, offset, length);
-            entries++;
-            high += hash.high();
-            low += hash.low();
-        }
-    }
+    private final RangeDifferences sums;
+    private long found;
+    private long expected;
 
     /**
      * @param name the index and its table, for messages
-     * @param end the entries below this sequence are compared
+     * @param compared the sequences whose entries are compared; ascending, and without overlap
+     * @param ranges into how many parts {@link #differing} cuts them
      * @param hashKey 16 random bytes
      */
-    public FieldIndexAudit(FieldIndex index, String name, TableName table, IndexKeys keys, long end, byte[] hashKey) {
+    public FieldIndexAudit(
+            FieldIndex index,
+            String name,
+            TableName table,
+            IndexKeys keys,
+            List<Span> compared,
+            int ranges,
+            byte[] hashKey) {
         this.index = index;
         this.name = name;
         this.table = table;
         this.keys = keys;
-        this.end = end;
+        this.compared = compared;
         this.hash = new EntryHash(hashKey);
-    }
-
-    /** The entries below this sequence are compared. */
-    public long end() {
-        return end;
+        this.sums = new RangeDifferences(compared, ranges);
     }
 
     /**
@@ -87,8 +80,11 @@ public final class FieldIndexAudit {
                 @Override
                 public void entry(long pageOffset, byte[] key, long sequence, byte[] page, int offset, int length)
                         throws IOException {
-                    if (sequence < end && !erased.isErased(sequence)) {
-                        found.add(hash, key, sequence, page, offset, length);
+                    int range = sums.rangeOf(sequence);
+                    if (range >= 0 && !erased.isErased(sequence)) {
+                        hash.ofIndex(key, 0, key.length, sequence, page, offset, length);
+                        sums.add(range, hash, 1);
+                        found++;
                     }
                 }
             });
@@ -104,13 +100,21 @@ public final class FieldIndexAudit {
     public static void readLedger(Collection<FieldIndexAudit> audits, Ledger ledger, ErasedValues erased)
             throws IOException {
         Map<TableName, List<FieldIndexAudit>> byTable = new HashMap<>();
+        long first = Long.MAX_VALUE;
         long end = 0;
         for (FieldIndexAudit audit : audits) {
             byTable.computeIfAbsent(audit.table, table -> new ArrayList<>()).add(audit);
-            end = Math.max(end, audit.end);
+            for (Span span : audit.compared) {
+                first = Math.min(first, span.first());
+                end = Math.max(end, span.end());
+            }
         }
+        if (first >= end) {
+            return;
+        }
+        LedgerPoint start = ledger.pointAt(ledger.bodyOfSequence(first).header().height());
         TableName table = TableName.DEFAULT;
-        try (LedgerCursor blocks = ledger.blocksFrom(Ledger.GENESIS, erased)) {
+        try (LedgerCursor blocks = ledger.blocksFrom(start, erased)) {
             for (LedgerBlock block; blocks.point().entries() < end && (block = blocks.next()) != null; ) {
                 for (int i = 0; i < block.entryCount(); i++) {
                     EntryLeaf leaf = block.leaf(i);
@@ -128,22 +132,28 @@ public final class FieldIndexAudit {
     }
 
     private void expect(byte[] key, long sequence, byte[] value) throws IOException {
-        if (sequence < end) {
+        int range = sums.rangeOf(sequence);
+        if (range >= 0) {
             for (IndexKeys.Pair pair : keys.of(key, sequence, value)) {
-                expected.add(hash, pair.key(), sequence, pair.value(), 0, pair.value().length);
+                hash.ofIndex(pair.key(), 0, pair.key().length, sequence, pair.value(), 0, pair.value().length);
+                sums.add(range, hash, -1);
+                expected++;
             }
         }
     }
 
-    /** What is wrong, or null. Call it after the index and the ledger were read. */
-    public @Nullable Failure difference() {
-        return expected.entries == found.entries && expected.high == found.high && expected.low == found.low
-                ? null
-                : new Failure(
-                        index.path() + "/",
-                        0,
-                        -1,
-                        "index " + name + " differs from the ledger: expected " + expected.entries + " entries, found "
-                                + found.entries + (expected.entries == found.entries ? " others" : ""));
+    /** The ranges of sequences in which index and ledger differ. Call it after both were read. */
+    public List<Span> differing() {
+        return sums.differing();
+    }
+
+    /** Describes the difference, if {@link #differing} has found one. */
+    public Failure difference() {
+        return new Failure(
+                index.path() + "/",
+                0,
+                -1,
+                "index " + name + " differs from the ledger: expected " + expected + " entries, found " + found
+                        + (expected == found ? " others" : ""));
     }
 }

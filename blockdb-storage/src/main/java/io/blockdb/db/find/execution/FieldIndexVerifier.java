@@ -1,33 +1,40 @@
 package io.blockdb.db.find.execution;
 
-import java.util.Collection;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Options;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.TableEntry;
+import io.blockdb.db.index.TableScanner;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.stateproofs.StateAudit;
 import io.blockdb.db.verify.FieldIndexAudit;
 import io.blockdb.db.verify.UniqueIndexAudit;
 import io.blockdb.db.verify.Verifier;
+import io.blockdb.io.SequenceSet;
+import io.blockdb.manifest.ExpiryIndex.Span;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The part of verify that concerns declared indexes: they match the ledger, and the ledger obeys the unique ones. It
@@ -41,6 +48,11 @@ public final class FieldIndexVerifier {
     /** How often an index is compared if it changes meanwhile. */
     private static final int ATTEMPTS = 5;
 
+    /** How many ranges of sequences all indexes together compare. Each takes 40 bytes. */
+    private static final int RANGES = 1 << 16;
+
+    private static final int RANGES_OF_INDEX_MIN = 16;
+
     private final DataDirectory directory;
     private final LedgerState state;
     private final FieldIndexes indexes;
@@ -49,6 +61,9 @@ public final class FieldIndexVerifier {
 
     /** What is wrong with each index, by the sequence of its declaration. */
     private final Map<Long, Failure> found = new TreeMap<>();
+
+    /** For each index that has differed because of erasures, the ranges that must be compared again. */
+    private final Map<Long, List<Span>> unsettled = new HashMap<>();
 
     public FieldIndexVerifier(DataDirectory directory, LedgerState state, FieldIndexes indexes, Options options) {
         this.directory = directory;
@@ -122,7 +137,8 @@ public final class FieldIndexVerifier {
     }
 
     /**
-     * Compares some indexes with the ledger, which is read once for all of them.
+     * Compares some indexes with the ledger, which is read once for all of them. A value that is erased between the two reads
+     * makes them differ, and retention erases all the time. So the next attempt compares only the ranges with such values.
      *
      * @param sequences of their declarations
      * @return those that have changed meanwhile, and must be compared again
@@ -130,6 +146,7 @@ public final class FieldIndexVerifier {
     private Set<Long> check(Set<Long> sequences, boolean lastAttempt) throws IOException {
         long entries = state.published().entries();
         long erasure = state.index().erasures().newest();
+        int ranges = Math.max(RANGES_OF_INDEX_MIN, RANGES / sequences.size());
         Map<Long, DeclaredIndex> declared = new TreeMap<>(indexes.current());
         declared.keySet().retainAll(sequences);
         catchUpUnique(declared.values(), entries);
@@ -137,7 +154,7 @@ public final class FieldIndexVerifier {
         Set<Long> changed = new TreeSet<>();
         for (Map.Entry<Long, DeclaredIndex> each : declared.entrySet()) {
             Step readIndex = () -> {
-                FieldIndexAudit audit = begin(each.getValue(), entries);
+                FieldIndexAudit audit = begin(each.getValue(), entries, ranges);
                 Failure failure = audit.readIndex(state.erasedValues());
                 if (failure == null) {
                     audits.put(each.getKey(), audit);
@@ -149,9 +166,10 @@ public final class FieldIndexVerifier {
             }
         }
         FieldIndexAudit.readLedger(audits.values(), state.ledger(), state.erasedValues());
+        SequenceSet erased = erasedSince(entries);
         for (Map.Entry<Long, DeclaredIndex> each : declared.entrySet()) {
             FieldIndexAudit audit = audits.get(each.getKey());
-            if (audit != null && !run(() -> finish(each.getValue(), audit), each.getKey(), each.getValue(), erasure)) {
+            if (audit != null && !finish(each.getValue(), audit, erased, entries, erasure)) {
                 changed.add(each.getKey());
             }
         }
@@ -206,23 +224,57 @@ public final class FieldIndexVerifier {
         return index.isClosed();
     }
 
-    private FieldIndexAudit begin(DeclaredIndex index, long entries) throws IOException {
+    private FieldIndexAudit begin(DeclaredIndex index, long entries, int ranges) throws IOException {
         if (index.isUnique() && !indexes.addAll(index, entries, FieldIndexes.PATIENT)) {
             notes.add("Unique index " + named(index)
                     + " is too far behind the ledger, so not all values were checked; verify again when it is built.");
         }
-        long end = Math.min(entries, index.index().reached().entries());
+        List<Span> compared = Span.separate(
+                unsettled.getOrDefault(index.sequence(), List.of(new Span(0, entries))), end(index, entries));
         byte[] hashKey = new byte[16];
         options.environment().randomness().fill(hashKey);
-        return new FieldIndexAudit(index.index(), named(index), index.table(), index.keys(), end, hashKey);
+        return new FieldIndexAudit(index.index(), named(index), index.table(), index.keys(), compared, ranges, hashKey);
     }
 
-    private @Nullable Failure finish(DeclaredIndex index, FieldIndexAudit audit) throws IOException {
-        Failure failure = audit.difference();
-        return failure != null || !index.isUnique()
-                ? failure
-                : new UniqueIndexAudit(state.index(), state.ledger(), state.erasedValues(), index.table())
-                        .check(index.index(), index.name(), audit.end());
+    private static long end(DeclaredIndex index, long entries) {
+        return Math.min(entries, index.index().reached().entries());
+    }
+
+    /** The values that the entries from a sequence on have erased. */
+    private SequenceSet erasedSince(long sequence) throws IOException {
+        SequenceSet erased = new SequenceSet();
+        LedgerPoint head = Objects.requireNonNull(state.head());
+        for (long next = sequence; next < head.entries(); ) {
+            TableScanner.Part part = state.scanner().read(SystemTables.ERASURES, next, head);
+            for (TableEntry entry : part.entries()) {
+                byte[] key = entry.leaf().key();
+                erased.add(SystemTables.erasedSequence(key, 0, key.length));
+            }
+            next = part.end().entries();
+        }
+        return erased;
+    }
+
+    /**
+     * Records what is wrong with an index that was compared. Returns false if it must be compared again.
+     *
+     * @param erased the values that were erased during the comparison
+     * @param erasure as for {@link #run}
+     */
+    private boolean finish(DeclaredIndex index, FieldIndexAudit audit, SequenceSet erased, long entries, long erasure)
+            throws IOException {
+        List<Span> differing = audit.differing();
+        if (differing.stream().allMatch(range -> erased.next(range.first()) < range.end())) {
+            unsettled.put(index.sequence(), differing);
+            Step unique = () -> new UniqueIndexAudit(state.index(), state.ledger(), state.erasedValues(), index.table())
+                    .check(index.index(), index.name(), end(index, entries));
+            return differing.isEmpty() && (!index.isUnique() || run(unique, index.sequence(), index, erasure));
+        }
+        if (wasReplaced(index)) {
+            return false;
+        }
+        found.put(index.sequence(), audit.difference());
+        return true;
     }
 
     private static String named(DeclaredIndex index) {

@@ -1,8 +1,6 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.output.ErrorReport;
-import io.blockdb.io.Environment;
-import io.blockdb.io.Volumes;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import java.io.IOException;
@@ -82,19 +80,19 @@ final class DirectoryFindings {
         if (!Files.isDirectory(directory)) {
             return;
         }
-        Volumes volumes = Volumes.of(Environment.system().fileSystem(), directory);
-        Path target = volumes.fileSystem().linkTarget(volumes.ledger());
-        if (target != null) {
+        Path ledger = directory.resolve("ledger");
+        if (Files.isSymbolicLink(ledger)) {
+            Path target = Files.readSymbolicLink(ledger);
             findings.add(Finding.warning(
                     SECTION,
                     "ledger/",
                     "is a symbolic link to " + target + ", so a copy of the data directory would write to this ledger",
                     "mount the volume at ledger/ instead"));
         }
-        if (volumes.areTwo()) {
-            FileStore store = Files.getFileStore(volumes.ledger());
+        if (Files.isDirectory(ledger) && !Files.getFileStore(ledger).equals(Files.getFileStore(directory))) {
+            FileStore store = Files.getFileStore(ledger);
             space("ledger's disk", store);
-            fileSystem("its file system", store, volumes.ledger());
+            fileSystem("its file system", store, ledger);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.db.find.execution;
 
+import java.util.LinkedHashSet;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
@@ -166,7 +167,7 @@ public final class FieldIndexes implements AutoCloseable {
         long entries = state.published().entries();
         advanced = entries;
         Collection<DeclaredIndex> all = current().values();
-        SharedScan.Round round = round(scans, all, entries);
+        SharedScan.Round round = round(scans, new LinkedHashSet<>(all), entries);
         boolean more = false;
         for (DeclaredIndex each : all) {
             more |= maintain(each);
@@ -174,19 +175,27 @@ public final class FieldIndexes implements AutoCloseable {
         return StepResult.moreIf(more || round.moreOrThrow());
     }
 
-    /** Adds to some indexes a part of what they lack of the first entries. */
-    private SharedScan.Round round(SharedScan<DeclaredIndex> scan, Collection<DeclaredIndex> indexes, long entries)
+    /**
+     * Adds to some indexes a part of what they lack of the first entries.
+     *
+     * @param indexes loses those that are closed, and those for which a reader has no more memory
+     */
+    private SharedScan.Round round(SharedScan<DeclaredIndex> scan, Set<DeclaredIndex> indexes, long entries)
             throws IOException {
         List<SharedScan.Scan<DeclaredIndex>> behind = new ArrayList<>();
         for (DeclaredIndex each : indexes) {
             long next = next(each);
-            if (next < entries && !each.isClosed() && each.index().takesMore()) {
+            if (next < entries) {
                 behind.add(new SharedScan.Scan<>(each, next));
             }
         }
         return scan.round(behind, entries, (index, until) -> {
-            boolean unused = add(index, until, PATIENT); // A search may have come first.
-            return !closed && next(index) < entries;
+            // A search may have come first.
+            if (add(index, until, PATIENT) || index.index().reached().entries() >= until.entries()) {
+                return next(index) < entries;
+            }
+            indexes.remove(index);
+            return false;
         });
     }
 
@@ -503,11 +512,12 @@ public final class FieldIndexes implements AutoCloseable {
     /** As {@link #addAll(DeclaredIndex, long, IntConsumer)} for several indexes, which read the ledger together. */
     void addAll(Collection<DeclaredIndex> indexes, long entries, CopyProgress progress) throws IOException {
         SharedScan<DeclaredIndex> scan = new SharedScan<>(scanner);
+        Set<DeclaredIndex> growing = new LinkedHashSet<>(indexes);
         for (boolean more = !indexes.isEmpty(); more; ) {
-            more = round(scan, indexes, entries).moreOrThrow();
+            more = round(scan, growing, entries).moreOrThrow();
             progress.done(slowest(indexes, entries), entries);
         }
-        for (DeclaredIndex each : indexes) {
+        for (DeclaredIndex each : growing) {
             boolean unused = addAll(each, entries, PATIENT); // It only passes the entries of other tables.
         }
     }

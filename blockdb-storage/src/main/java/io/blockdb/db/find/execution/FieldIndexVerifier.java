@@ -186,7 +186,8 @@ public final class FieldIndexVerifier {
     /** Lets the unique indexes read what they lack together. Each must have all entries for its check. */
     private void catchUpUnique(Collection<DeclaredIndex> all, long entries) {
         try {
-            indexes.addAll(all.stream().filter(DeclaredIndex::isUnique).toList(), entries, (done, total) -> {});
+            indexes.updater()
+                    .addAll(all.stream().filter(DeclaredIndex::isUnique).toList(), entries, (done, total) -> {});
         } catch (IOException | IllegalStateException e) {
             LOG.debug("an index is tried again by itself, which shows whether it was replaced meanwhile", e);
         }
@@ -225,7 +226,7 @@ public final class FieldIndexVerifier {
     }
 
     private FieldIndexAudit begin(DeclaredIndex index, long entries, int ranges) throws IOException {
-        if (index.isUnique() && !indexes.addAll(index, entries, FieldIndexes.PATIENT)) {
+        if (index.isUnique() && !indexes.updater().addAll(index, entries, FieldIndexUpdater.PATIENT)) {
             notes.add("Unique index " + named(index)
                     + " is too far behind the ledger, so not all values were checked; verify again when it is built.");
         }

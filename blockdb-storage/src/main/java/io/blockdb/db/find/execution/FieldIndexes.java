@@ -1,8 +1,6 @@
 package io.blockdb.db.find.execution;
 
-import java.util.LinkedHashSet;
 import io.blockdb.base.CorruptionException;
-import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.CopyProgress;
@@ -21,15 +19,11 @@ import io.blockdb.db.find.UniqueClaims;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.FieldIndex;
-import io.blockdb.db.index.FieldIndexMemory;
-import io.blockdb.db.index.FieldIndexUpdate;
 import io.blockdb.db.index.SharedScan;
-import io.blockdb.db.index.TableScanner;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;
-import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.Ledger;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -39,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,7 +41,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,14 +57,8 @@ import org.slf4j.LoggerFactory;
 public final class FieldIndexes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FieldIndexes.class);
 
-    /** For those who add entries, however long it takes. */
-    static final IntConsumer PATIENT = done -> {};
-
     /** The background thread starts when the ledger has grown by more entries than this. */
-    private static final long BEHIND_MAX = 1000;
-
-    /** The most entries that a search adds to an index. If the index lacks more, the search reads the table instead. */
-    private static final long ADDED_BY_SEARCH_MAX = 200_000;
+    static final long BEHIND_MAX = 1000;
 
     /** If a reader lacks more entries, it first looks for newer files of the writer. */
     private static final long MANY_MIN = 50_000;
@@ -87,7 +75,7 @@ public final class FieldIndexes implements AutoCloseable {
     private final DataDirectory data;
     private final Options options;
     private final Path directory;
-    private final TableScanner scanner;
+    private final FieldIndexUpdater updater;
 
     /** Only for {@link #advance}. */
     private final SharedScan<DeclaredIndex> scans;
@@ -127,8 +115,8 @@ public final class FieldIndexes implements AutoCloseable {
         this.data = directory;
         this.options = options;
         this.directory = directory.index();
-        this.scanner = state.scanner();
-        this.scans = new SharedScan<>(scanner);
+        this.updater = new FieldIndexUpdater(state, options.readOnly(), () -> closed, this::wake);
+        this.scans = new SharedScan<>(state.scanner());
     }
 
     /** Begins the background work that needs the whole database: these indexes, and erasing. */
@@ -167,7 +155,7 @@ public final class FieldIndexes implements AutoCloseable {
         long entries = state.published().entries();
         advanced = entries;
         Collection<DeclaredIndex> all = current().values();
-        SharedScan.Round round = round(scans, new LinkedHashSet<>(all), entries);
+        SharedScan.Round round = updater.round(scans, new LinkedHashSet<>(all), entries);
         boolean more = false;
         for (DeclaredIndex each : all) {
             more |= maintain(each);
@@ -175,60 +163,10 @@ public final class FieldIndexes implements AutoCloseable {
         return StepResult.moreIf(more || round.moreOrThrow());
     }
 
-    /**
-     * Adds to some indexes a part of what they lack of the first entries.
-     *
-     * @param indexes loses those that are closed, and those for which a reader has no more memory
-     */
-    private SharedScan.Round round(SharedScan<DeclaredIndex> scan, Set<DeclaredIndex> indexes, long entries)
-            throws IOException {
-        List<SharedScan.Scan<DeclaredIndex>> behind = new ArrayList<>();
-        for (DeclaredIndex each : indexes) {
-            long next = next(each);
-            if (next < entries) {
-                behind.add(new SharedScan.Scan<>(each, next));
-            }
-        }
-        return scan.round(behind, entries, (index, until) -> {
-            // A search may have come first.
-            if (add(index, until, PATIENT) || index.index().reached().entries() >= until.entries()) {
-                return next(index) < entries;
-            }
-            indexes.remove(index);
-            return false;
-        });
-    }
-
-    /** The index has all entries of its table before this sequence. */
-    private long next(DeclaredIndex index) throws IOException {
-        return scanner.next(index.table(), index.index().reached().entries());
-    }
-
-    /** How many entries of the ledger an index must pass to have the first entries. */
-    private long lacks(DeclaredIndex index, long entries) throws IOException {
-        return scanner.distance(index.table(), index.index().reached().entries(), entries);
-    }
-
-    /** How many entries of the ledger an index would pass again after a crash. */
-    private long unsaved(DeclaredIndex index) throws IOException {
-        long reached = index.index().reached().entries();
-        return scanner.distance(
-                index.table(), Math.max(0, reached - index.index().entriesInMemory()), reached);
-    }
-
     /** What the slowest index lacks. A reader has no duty that opens the indexes. */
     private long entriesBehind() throws IOException {
         long entries = state.published().entries();
-        return entries - slowest((options.readOnly() ? current() : declared).values(), entries);
-    }
-
-    /** How many of the first entries all these indexes have. */
-    private long slowest(Collection<DeclaredIndex> indexes, long entries) throws IOException {
-        long slowest = entries;
-        for (DeclaredIndex each : indexes) {
-            slowest = Math.min(slowest, next(each));
-        }
-        return slowest;
+        return entries - updater.slowest((options.readOnly() ? current() : declared).values(), entries);
     }
 
     /** Whether a failure says that the files of an index are damaged. */
@@ -244,7 +182,7 @@ public final class FieldIndexes implements AutoCloseable {
             return false;
         }
         try {
-            if (unsaved(index) > UNSAVED_MAX) {
+            if (updater.unsaved(index) > UNSAVED_MAX) {
                 index.flush();
             }
             boolean worked = index.index().maintain();
@@ -423,76 +361,8 @@ public final class FieldIndexes implements AutoCloseable {
 
     // ---- Following the ledger
 
-    /**
-     * Adds some of what an index lacks of the first entries. Returns false if it lacks nothing, if it is closed, or if a
-     * reader has no more memory.
-     *
-     * @param work as for a {@link FieldIndexUpdate}
-     */
-    public boolean add(DeclaredIndex behind, long entries, IntConsumer work) throws IOException {
-        return behind.index().reached().entries() < entries && add(behind, scanner.pointWith(entries), work);
-    }
-
-    private boolean add(DeclaredIndex behind, LedgerPoint until, IntConsumer work) throws IOException {
-        Lock lock = behind.adding();
-        FieldIndexMemory.lock(lock, work);
-        try {
-            return !closed
-                    && !behind.isClosed()
-                    && behind.index().reached().entries() < until.entries()
-                    && step(behind, until, work);
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Adds entries to an index until the step is long or has reached a point. */
-    private boolean step(DeclaredIndex index, LedgerPoint until, IntConsumer work) throws IOException {
-        ErasedValues erased = state.erasedValues();
-        LedgerPoint reached = index.index().reached();
-        boolean changed = false;
-        try (FieldIndexUpdate step = new FieldIndexUpdate(index.index(), index.fields(), index.isUnique(), work)) {
-            while (reached.entries() < until.entries() && !step.isLong()) {
-                TableScanner.Part part = scanner.read(index.table(), reached.entries(), until);
-                if (!step.add(part, erased)) {
-                    return false;
-                }
-                changed |= part.bytes() > 0;
-                reached = part.end();
-            }
-            step.finish(reached);
-        } finally {
-            if (changed) {
-                index.markChanged();
-            }
-        }
-        if (index.index().fullMemtables() > 0) {
-            wake();
-        }
-        if (reached.entries() >= state.published().entries() - BEHIND_MAX) {
-            index.complete();
-        }
-        return true;
-    }
-
-    /**
-     * Adds what an index lacks of the first entries of the ledger. Returns false if that would take too long for a
-     * search.
-     */
-    boolean reaches(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
-        return isNear(index, entries) && addAll(index, entries, work);
-    }
-
-    private boolean isNear(DeclaredIndex index, long entries) throws IOException {
-        return (index.isComplete() && !options.readOnly()) || lacks(index, entries) <= ADDED_BY_SEARCH_MAX;
-    }
-
-    /** Adds all that an index lacks of the first entries. Returns false if it is closed, or a reader has no more memory. */
-    boolean addAll(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
-        while (add(index, entries, work)) {
-            // Each step adds a part.
-        }
-        return index.index().reached().entries() >= entries;
+    FieldIndexUpdater updater() {
+        return updater;
     }
 
     /**
@@ -503,22 +373,9 @@ public final class FieldIndexes implements AutoCloseable {
     public void build(CopyProgress progress) throws IOException {
         long entries = state.published().entries();
         Collection<DeclaredIndex> all = current().values();
-        addAll(all, entries, progress);
+        updater.addAll(all, entries, progress);
         for (DeclaredIndex each : all) {
             each.flush();
-        }
-    }
-
-    /** As {@link #addAll(DeclaredIndex, long, IntConsumer)} for several indexes, which read the ledger together. */
-    void addAll(Collection<DeclaredIndex> indexes, long entries, CopyProgress progress) throws IOException {
-        SharedScan<DeclaredIndex> scan = new SharedScan<>(scanner);
-        Set<DeclaredIndex> growing = new LinkedHashSet<>(indexes);
-        for (boolean more = !indexes.isEmpty(); more; ) {
-            more = round(scan, growing, entries).moreOrThrow();
-            progress.done(slowest(indexes, entries), entries);
-        }
-        for (DeclaredIndex each : growing) {
-            boolean unused = addAll(each, entries, PATIENT); // It only passes the entries of other tables.
         }
     }
 
@@ -552,7 +409,7 @@ public final class FieldIndexes implements AutoCloseable {
     Map<Long, DeclaredIndex> searchable(long entries) throws IOException {
         if (options.readOnly()) {
             for (DeclaredIndex each : current().values()) {
-                long missing = lacks(each, entries);
+                long missing = updater.lacks(each, entries);
                 if (missing
                                 > (each.index().bytesInMemory() > FLUSHED_AT_CLOSE_BYTES_MIN
                                                 || !each.index().takesMore()
@@ -572,11 +429,11 @@ public final class FieldIndexes implements AutoCloseable {
         Collection<DeclaredIndex> all = current().values();
         List<DeclaredIndex> near = new ArrayList<>();
         for (DeclaredIndex each : all) {
-            if (isNear(each, entries)) {
+            if (updater.isNear(each, entries)) {
                 near.add(each);
             }
         }
-        addAll(near, entries, (done, total) -> {});
+        updater.addAll(near, entries, (done, total) -> {});
         return all.stream()
                 .sorted(Comparator.comparing(each -> each.table() + "/" + each.name()))
                 .map(each -> each.info(entries))
@@ -593,7 +450,7 @@ public final class FieldIndexes implements AutoCloseable {
         for (DeclaredIndex each : declared.values()) {
             try {
                 if (!state.hasFailed()
-                        && (unsaved(each) >= FLUSHED_AT_CLOSE_MIN
+                        && (updater.unsaved(each) >= FLUSHED_AT_CLOSE_MIN
                                 || each.index().bytesInMemory() >= FLUSHED_AT_CLOSE_BYTES_MIN)) {
                     each.flush();
                 }

@@ -102,8 +102,8 @@ public final class QueryExecution {
             choice = chosen;
             if (chosen == null
                     || !(followsIndex()
-                            ? indexes.addAll(chosen.index(), view.entries(), workBudget::add)
-                            : indexes.reaches(chosen.index(), view.entries(), workBudget::add))) {
+                            ? indexes.updater().addAll(chosen.index(), view.entries(), workBudget::add)
+                            : indexes.updater().reaches(chosen.index(), view.entries(), workBudget::add))) {
                 return null;
             }
             beginAgain();

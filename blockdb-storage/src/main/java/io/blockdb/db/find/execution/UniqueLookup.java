@@ -62,7 +62,7 @@ public final class UniqueLookup implements UniqueIndexes {
             DeclaredIndex index =
                     Objects.requireNonNull(indexes.declared(applied()).get(unique.sequence()));
             if (index.index().reached().entries() < applied()) {
-                boolean unused = indexes.add(index, applied(), FieldIndexes.PATIENT);
+                boolean unused = indexes.updater().add(index, applied(), FieldIndexUpdater.PATIENT);
                 continue;
             }
             try {

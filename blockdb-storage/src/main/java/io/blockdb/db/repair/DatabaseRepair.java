@@ -13,7 +13,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.index.TableSpansFile;
-import io.blockdb.db.verify.ScrubFile;
+import io.blockdb.db.verify.Scrubber;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerCopy;
@@ -109,7 +109,7 @@ public final class DatabaseRepair {
         List<Path> unfinished;
         try (DataDirectory data = DataDirectory.open(fileSystem, root, false, false)) {
             // A repair replaces files that the verification in the background may have passed.
-            delete(ScrubFile.PATH);
+            delete(Scrubber.PROGRESS_FILE);
             unfinished = Quarantine.unfinished(fileSystem, root);
             boolean mended = repairLedger(data, quarantine);
             if (!losses.isEmpty() || !notRepaired.isEmpty()) {

@@ -43,9 +43,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: one thread at a time.
  */
-public final class ScrubFile {
+final class ScrubFile {
     /** The file's path in the data directory. */
-    public static final String PATH = "index/SCRUB";
+    static final String PATH = "index/SCRUB";
 
     private static final Logger LOG = LoggerFactory.getLogger(ScrubFile.class);
     private static final int MAGIC = 0x42444256;

@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: its duty's thread, and another one that checks blocks; {@link #state} from any thread.
  */
 public final class Scrubber {
+    /** Where a round saves its progress, relative to the data directory. */
+    public static final String PROGRESS_FILE = ScrubFile.PATH;
+
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
 
     /** The least time between the starts of two rounds. A small database need not be read all the time. */

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import static io.blockdb.db.ProvedFixture.bytes;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
@@ -77,7 +78,6 @@ final class AgedLedger implements AutoCloseable {
                 .withMemtableSizeLimit(256 << 10)
                 .withSstableSize(128 << 10)
                 .withPageCacheSize(256 << 10)
-                .withOpenSstablesMax(16)
                 .withOpenSegmentsMax(2)
                 .withScrubBytesPerSecond(0)
                 .withRootPauseMillis(0)
@@ -102,7 +102,7 @@ final class AgedLedger implements AutoCloseable {
         return days;
     }
 
-    /** Writes the records of a day, erases what is due, and brings the backup up to date. */
+    /** Writes the records of a day, erases what is due, and copies both to the backup. */
     void passDay() throws IOException {
         for (int first = 0; first < VISITS_A_DAY; first += BATCH) {
             WriteBatch batch = new WriteBatch();
@@ -128,7 +128,10 @@ final class AgedLedger implements AutoCloseable {
         micros.addAndGet(EngineFixture.DAY);
         long unused = db.retention().eraseDue();
         db.provedTables().build(ACCOUNTS, BackupScene.QUIET);
-        backUp();
+        assertTrue(backup.copy());
+        while (backup.maintenance().erase(true)) {
+            assertNull(backup.maintenance().damage());
+        }
         new Quiet(db).await();
     }
 
@@ -139,12 +142,11 @@ final class AgedLedger implements AutoCloseable {
                 .formatted(days, number, Base64.getEncoder().encodeToString(text)));
     }
 
-    /** It renews no locks. That must touch each locked object, and so grows with the age. */
-    private void backUp() throws IOException {
-        assertTrue(backup.copy());
+    /** Packs the day's objects. The rest is a job over the whole backup: each pack is read and locked again from time to time. */
+    void maintainBackup() throws IOException {
         var work = backup.maintenance();
-        while (List.of(work.erase(true), work.pack(dataDirectory)).contains(true)) {
-            assertTrue(work.damage() == null, work::damage);
+        while (List.of(work.renewLocks(), work.pack(dataDirectory)).contains(true)) {
+            assertNull(work.damage());
         }
     }
 

@@ -59,6 +59,14 @@ class AgeingTest {
      * @param requests to the bucket. As in S3, a listing takes one for each thousand names
      */
     private record Cost(long bytesRead, long bytesAllocated, long fileOperations, long requests) {
+        Cost plus(Cost other) {
+            return new Cost(
+                    bytesRead + other.bytesRead,
+                    bytesAllocated + other.bytesAllocated,
+                    fileOperations + other.fileOperations,
+                    requests + other.requests);
+        }
+
         boolean isWithin(int times, Cost young) {
             return bytesRead <= times * young.bytesRead + SLACK.bytesRead
                     && bytesAllocated <= times * young.bytesAllocated + SLACK.bytesAllocated
@@ -248,14 +256,16 @@ class AgeingTest {
     private static Costs measure(AgedLedger ledger, int days) throws IOException {
         while (ledger.days() < days - COUNTED_DAYS) {
             ledger.passDay();
+            ledger.maintainBackup();
         }
         Map<String, Cost> ordinary = new LinkedHashMap<>();
-        ordinary.put("days of writes, erasures and backups", count(ledger, ledger.files, () -> {
-            while (ledger.days() < days) {
-                ledger.passDay();
-            }
-        }));
-        Map<String, Cost> whole = countJobsOfWholeLedger(ledger);
+        Map<String, Cost> whole = new LinkedHashMap<>();
+        while (ledger.days() < days) {
+            ordinary.merge(
+                    "days of writes, erasures and backups", count(ledger, ledger.files, ledger::passDay), Cost::plus);
+            whole.merge("upkeep of the backup", count(ledger, ledger.files, ledger::maintainBackup), Cost::plus);
+        }
+        whole.putAll(countJobsOfWholeLedger(ledger));
         ledger.close();
         ledger.open();
         for (Map.Entry<String, Work> operation : ordinaryOperations(ledger).entrySet()) {

@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import static io.blockdb.db.ProvedFixture.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
@@ -91,6 +92,20 @@ class VerifyBesideErasuresTest {
         assertEquals(List.of(), report.failures());
         assertEquals(List.of(), unchecked(report));
         assertTrue(erased >= 4, "the first index was compared a second time, after " + erased + " erasures");
+    }
+
+    /** Each erasure replaces the files that the reader has just opened. */
+    @Test
+    void anIndexThatCannotBeCheckedIsNoSuccess() throws IOException {
+        try (BlockDb db = BlockDb.open(EngineFixture.ROOT, options())) {
+            erasing = db;
+            IOException failure = assertThrows(
+                    IOException.class, () -> BlockDb.verify(EngineFixture.ROOT, options(), (done, total, blocks) -> {}));
+            erasing = null;
+
+            assertTrue(failure.getMessage().contains("of table visits was not checked"), failure::toString);
+            assertTrue(db.verify((done, total, blocks) -> {}).valid());
+        }
     }
 
     @Test

@@ -46,7 +46,7 @@ public final class FieldIndexVerifier {
     private static final Logger LOG = LoggerFactory.getLogger(FieldIndexVerifier.class);
 
     /** How often an index is compared if it changes meanwhile. */
-    private static final int ATTEMPTS = 5;
+    private static final int ATTEMPTS = 10;
 
     /** How many ranges of sequences all indexes together compare. Each takes 40 bytes. */
     private static final int RANGES = 1 << 16;
@@ -114,10 +114,11 @@ public final class FieldIndexVerifier {
         }
         List<Failure> failures = new ArrayList<>(StateAudit.run(state, directory, options, scope));
         Set<Long> left = new TreeSet<>(indexes.current().keySet());
-        for (int attempt = 1; !left.isEmpty(); attempt++) {
-            left = check(left, attempt == ATTEMPTS);
+        for (int attempt = 0; attempt < ATTEMPTS && !left.isEmpty(); attempt++) {
+            left = check(left);
         }
         failures.addAll(found.values());
+        reportUnchecked(left, failures.isEmpty());
         return new VerifyReport(
                 report.blocks(),
                 report.entries(),
@@ -127,6 +128,22 @@ public final class FieldIndexVerifier {
                 List.copyOf(failures),
                 report.failuresOmitted(),
                 Stream.concat(report.notes().stream(), notes.stream()).toList());
+    }
+
+    /** @param sound whether no damage was found. Then the verification fails, because it must not pass for a success */
+    private void reportUnchecked(Set<Long> sequences, boolean sound) throws IOException {
+        for (long sequence : sequences) {
+            DeclaredIndex index = indexes.current().get(sequence);
+            if (index == null) {
+                continue; // It was deleted meanwhile.
+            }
+            String problem = "index " + named(index) + " was not checked, because it changed during each of " + ATTEMPTS
+                    + " attempts. Verify again, or let the process that writes verify, as with 'verify --url'";
+            if (sound) {
+                throw new IOException("no damage was found, but " + problem);
+            }
+            notes.add("The " + problem + ".");
+        }
     }
 
     /** A step of a check. It returns what is wrong, or null. */
@@ -143,7 +160,7 @@ public final class FieldIndexVerifier {
      * @param sequences of their declarations
      * @return those that have changed meanwhile, and must be compared again
      */
-    private Set<Long> check(Set<Long> sequences, boolean lastAttempt) throws IOException {
+    private Set<Long> check(Set<Long> sequences) throws IOException {
         long entries = state.published().entries();
         long erasure = state.index().erasures().newest();
         int ranges = Math.max(RANGES_OF_INDEX_MIN, RANGES / sequences.size());
@@ -173,14 +190,7 @@ public final class FieldIndexVerifier {
                 changed.add(each.getKey());
             }
         }
-        if (!lastAttempt) {
-            return changed;
-        }
-        declared.keySet().retainAll(changed);
-        declared.values()
-                .forEach(index -> notes.add(
-                        "Index " + named(index) + " was not checked, because it kept changing; verify again."));
-        return Set.of();
+        return changed;
     }
 
     /** Lets the unique indexes read what they lack together. Each must have all entries for its check. */

@@ -148,7 +148,7 @@ class EraseRevisionsTest {
         write(250);
         clock.addAndGet(2 * 3_600_000_000L);
         write(1);
-        assertTrue(refusal(Reason.RETAINED, PEOPLE, ADA, RevisionScope.ALL).endsWith("Z"));
+        assertTrue(refusal(Reason.RETAINED, PEOPLE, ADA, RevisionScope.ALL).matches("nothing was erased, because .*Z"));
         db.retention().placeHold("case", PEOPLE, bytes("a"), "court order", "");
         assertTrue(refusal(Reason.RETAINED, PEOPLE, ADA, RevisionScope.OLDER).endsWith("covers its key"));
         db.retention().releaseHold("case", "closed", "");

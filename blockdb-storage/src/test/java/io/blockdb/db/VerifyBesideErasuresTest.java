@@ -100,7 +100,8 @@ class VerifyBesideErasuresTest {
         try (BlockDb db = BlockDb.open(EngineFixture.ROOT, options())) {
             erasing = db;
             IOException failure = assertThrows(
-                    IOException.class, () -> BlockDb.verify(EngineFixture.ROOT, options(), (done, total, blocks) -> {}));
+                    IOException.class,
+                    () -> BlockDb.verify(EngineFixture.ROOT, options(), (done, total, blocks) -> {}));
             erasing = null;
 
             assertTrue(failure.getMessage().contains("of table visits was not checked"), failure::toString);

@@ -267,16 +267,17 @@ public final class EraseCommand extends RecordsCommand {
                 UnknownTable.note(db, name, messages());
                 return ErrorReport.NOT_FOUND.report(messages());
             }
-            messages().error("--sequence is missing. The entries of " + Text.printable(given) + " are:");
-            if (history.next() >= 0) {
-                messages().line("  later ones, which 'history' lists");
-            }
+            String which = history.next() < 0 ? "The entries" : "The oldest " + entries.size() + " entries";
+            messages().error("--sequence is missing. " + which + " of " + Text.printable(given) + " are:");
             for (Entry found : entries) {
                 Revision revision = found.revision();
                 messages()
                         .line("  --sequence " + revision.sequence() + "  "
                                 + TableRows.time(found.requirePlace().timestamp()) + "  "
                                 + RevisionState.name(revision));
+            }
+            if (history.next() >= 0) {
+                messages().line("The key has newer entries, which 'history' lists");
             }
             if (entries.size() > 1) {
                 messages().line("--revisions all erases all their values, and --revisions older all but the newest");

@@ -81,11 +81,15 @@ public final class RevisionEraser {
         long values = countErasable(end);
         if (values > 0) {
             Put youngest = putsBefore(end).get(0);
-            if (scope == RevisionScope.ALL && youngest.hasValue()) {
-                // Somebody may just be copying the current value. The erasure of one value follows such copies.
-                operations.erase(views, table, key, youngest.sequence(), recorder);
+            try {
+                if (scope == RevisionScope.ALL && youngest.hasValue()) {
+                    // Somebody may just be copying the current value. The erasure of one value follows such copies.
+                    operations.erase(views, table, key, youngest.sequence(), recorder);
+                }
+                eraseBefore(end, recorder);
+            } catch (RefusedException e) {
+                throw withProgress(e, values - countErasable(end), values);
             }
-            eraseBefore(end, recorder, values);
         }
         return finish(end, values, recorder);
     }
@@ -128,7 +132,7 @@ public final class RevisionEraser {
         return values;
     }
 
-    private void eraseBefore(long end, ErasureOperations.Recorder recorder, long values) throws IOException {
+    private void eraseBefore(long end, ErasureOperations.Recorder recorder) throws IOException {
         List<Put> puts = putsBefore(end);
         while (!puts.isEmpty()) {
             try (ErasureGroup group = new ErasureGroup(state)) {
@@ -142,21 +146,20 @@ public final class RevisionEraser {
                     }
                 }
                 group.await();
-            } catch (RefusedException e) {
-                throw withProgress(e, values - countErasable(end), values);
             }
         }
     }
 
-    /** A hold or a rule can arrive between two batches. */
+    /** Says how far the erasure has come. A hold or a rule can arrive between two batches. */
     private static RefusedException withProgress(RefusedException refusal, long erased, long values) {
-        return erased == 0 || refusal.reason() != Reason.RETAINED
-                ? refusal
-                : new RefusedException(
-                        refusal.reason(),
-                        List.of(),
-                        refusal.getMessage() + "; that began meanwhile, after " + erased + " of " + values
-                                + " values were erased");
+        if (refusal.reason() != Reason.RETAINED) {
+            return refusal;
+        }
+        String message = erased == 0
+                ? "nothing was erased, because " + refusal.getMessage()
+                : refusal.getMessage() + "; that began meanwhile, after " + erased + " of " + values
+                        + " values were erased";
+        return new RefusedException(Reason.RETAINED, List.of(), message);
     }
 
     /** Also waits for the erasures of earlier calls, which a crash may have left unfinished. */

@@ -6,10 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.file.Files;
+import io.blockdb.testing.Directories;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,11 +27,7 @@ class CancelledOpeningTest {
                 db.put(("key " + i).getBytes(UTF_8), new byte[100]);
             }
         }
-        try (Stream<Path> files = Files.list(temp.resolve("index"))) {
-            for (Path file : files.toList()) {
-                Files.delete(file);
-            }
-        }
+        Directories.delete(temp.resolve("index"));
         for (int parts = 1; parts < 20; parts += 6) {
             AtomicInteger left = new AtomicInteger(parts);
             Options cancelled = SMALL.withOpeningCancelled(() -> left.decrementAndGet() <= 0);

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
+import io.blockdb.io.FileTrees;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
@@ -246,9 +247,7 @@ class ErasureInCopiesTest {
             new Quiet(db).await();
             backup(db);
         }
-        for (String name : files.list(Workload.ROOT.resolve("index"))) {
-            files.delete(Workload.ROOT.resolve("index").resolve(name));
-        }
+        FileTrees.delete(files, Workload.ROOT.resolve("index"));
         try (BlockDb db = open()) {
             backup(db);
         }

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.KnownBackups;
+import io.blockdb.io.FileTrees;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.ledger.LedgerBlock;
@@ -328,9 +329,7 @@ class ErasureTest {
                 }
             }
         }
-        for (String name : files.list(Workload.ROOT.resolve("index"))) {
-            files.delete(Workload.ROOT.resolve("index").resolve(name));
-        }
+        FileTrees.delete(files, Workload.ROOT.resolve("index"));
         try (BlockDb db = open()) {
             new Quiet(db).await();
             assertEquals(14, erasures(db, false).size());

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.io.Environment;
+import io.blockdb.io.FileTrees;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
@@ -60,7 +61,7 @@ class ExtremesTest {
             reading.check(db);
             IndexAudit.check(db);
         }
-        fileSystem.deleteTree(DATA.resolve("index"));
+        FileTrees.delete(fileSystem, DATA.resolve("index"));
         try (BlockDb db = BlockDb.open(DATA, with.withReadOnly(true))) {
             reading.check(db);
         }

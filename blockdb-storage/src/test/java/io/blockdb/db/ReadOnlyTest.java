@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
 import io.blockdb.io.Environment;
+import io.blockdb.io.FileTrees;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -279,10 +280,7 @@ class ReadOnlyTest {
     }
 
     private void deleteIndex() throws IOException {
-        for (String name : fileSystem.list(DATA.resolve("index"))) {
-            fileSystem.delete(DATA.resolve("index").resolve(name));
-        }
-        fileSystem.delete(DATA.resolve("index"));
+        FileTrees.delete(fileSystem, DATA.resolve("index"));
     }
 
     @Test

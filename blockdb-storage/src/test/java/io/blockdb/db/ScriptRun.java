@@ -13,6 +13,7 @@ import io.blockdb.base.Position;
 import io.blockdb.base.TableName;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.FileTrees;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
@@ -237,10 +238,7 @@ final class ScriptRun {
             checkReadOnly(options);
         }
         if (reopen.dropIndex()) {
-            for (String name : fileSystem.list(directory.resolve("index"))) {
-                fileSystem.delete(directory.resolve("index").resolve(name));
-            }
-            fileSystem.delete(directory.resolve("index"));
+            FileTrees.delete(fileSystem, directory.resolve("index"));
             if (reopen.readOnlyBetween()) {
                 checkReadOnly(Options.defaults().withEnvironment(environment));
             }

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.signing.SigningService;
+import io.blockdb.io.FileTrees;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
@@ -256,9 +257,7 @@ class SigningTest {
             }
             db.rotateKey();
         }
-        for (String name : disk.list(Workload.ROOT.resolve("index"))) {
-            disk.delete(Workload.ROOT.resolve("index").resolve(name));
-        }
+        FileTrees.delete(disk, Workload.ROOT.resolve("index"));
         try (BlockDb db = open(small.withReadOnly(true))) {
             assertThrows(IndexBehindException.class, () -> db.receipt(bytes("key7")));
             verify(db, db.receipt(30));

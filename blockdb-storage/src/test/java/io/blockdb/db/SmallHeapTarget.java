@@ -3,8 +3,7 @@ package io.blockdb.db;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
-import io.blockdb.io.DiskFileSystem;
-import io.blockdb.io.FileSystem;
+import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -40,11 +39,7 @@ final class SmallHeapTarget {
             }
             System.out.println("valid " + db.verify((done, total, blocks) -> {}).valid());
         }
-        FileSystem files = new DiskFileSystem();
-        Path index = directory.resolve("index");
-        for (String name : files.list(index)) {
-            files.delete(index.resolve(name));
-        }
+        Directories.delete(directory.resolve("index"));
         try (BlockDb db = BlockDb.open(directory, options)) {
             System.out.println("scanned again " + scan(db));
         }

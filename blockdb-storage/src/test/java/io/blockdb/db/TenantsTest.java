@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.io.Environment;
+import io.blockdb.io.FileTrees;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.testing.Sample;
 import java.io.IOException;
@@ -78,7 +79,7 @@ class TenantsTest {
         // A reader has no background work. Verify needs all entries in each unique index.
         for (String name : files.list(EngineFixture.ROOT.resolve("index"))) {
             if (name.matches("[0-9]+")) {
-                files.deleteTree(EngineFixture.ROOT.resolve("index").resolve(name));
+                FileTrees.delete(files, EngineFixture.ROOT.resolve("index").resolve(name));
             }
         }
         try (BlockDb reader = BlockDb.open(EngineFixture.ROOT, options().withReadOnly(true))) {
@@ -92,7 +93,7 @@ class TenantsTest {
         assertRead("verify", beforeVerify, 8, ledgerBytes());
 
         // As on a new member, each index and each proved table must read everything.
-        files.deleteTree(EngineFixture.ROOT.resolve("index"));
+        FileTrees.delete(files, EngineFixture.ROOT.resolve("index"));
         try (BlockDb db = open()) {
             long read = files.segmentBytesRead();
             Tenants.awaitScans(db);

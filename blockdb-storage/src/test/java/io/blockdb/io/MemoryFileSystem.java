@@ -158,14 +158,6 @@ public final class MemoryFileSystem implements FileSystem {
         return faults.mutations();
     }
 
-    /** Deletes a file, or a directory with all that it contains. */
-    public synchronized void deleteTree(Path path) throws IOException {
-        for (String name : isDirectory(path) ? list(path) : List.<String>of()) {
-            deleteTree(path.resolve(name));
-        }
-        delete(path);
-    }
-
     synchronized void countRead(Path file, long bytes) {
         bytesRead.addAndGet(bytes);
         if (file.toString().endsWith(".seg")) {

@@ -97,14 +97,17 @@ final class DirectoryFindings {
     }
 
     private void space(String name, FileStore store) throws IOException {
-        long usable = store.getUsableSpace();
-        String text = Sizes.format(usable) + " free of " + Sizes.format(store.getTotalSpace());
-        if (usable < SPACE_WANTED) {
-            findings.add(Finding.warning(
-                    SECTION, name, text, "free some space: writes are refused before the disk is" + " full"));
-        } else {
-            add(name, text);
+        findings.add(space(name, store.getUsableSpace(), store.getTotalSpace()));
+    }
+
+    /** Judges the free space of a volume. The sizes are in bytes. */
+    static Finding space(String name, long usable, long total) {
+        String text = Sizes.format(usable) + " free of " + Sizes.format(total);
+        if (usable >= SPACE_WANTED) {
+            return Finding.ok(SECTION, name, text);
         }
+        String advice = total <= SPACE_WANTED ? "use a larger volume" : "free some space";
+        return Finding.warning(SECTION, name, text, advice + ": writes are refused before the disk is full");
     }
 
     private void fileSystem(String name, FileStore store, Path existing) throws IOException {

@@ -133,9 +133,9 @@ final class StatsText {
 
     /** How much can still be written, and how long that will last. */
     private static String freeSpace(DiskUse disk) {
-        String room = disk.writable() == 0
-                ? "NONE: writes are refused, " + Sizes.format(disk.free()) + " are left"
-                : Sizes.format(disk.writable()) + " of " + Sizes.format(disk.free()) + " free";
+        // The free bytes are left out: they may be the sum of two volumes, of which only one is full.
+        String room =
+                disk.writable() == 0 ? "NONE: writes are refused" : Sizes.format(disk.writable()) + " can be written";
         if (disk.growthSince() == 0) {
             return room;
         }

@@ -106,7 +106,7 @@ final class SharedDatabaseProvider implements DatabaseProvider, AutoCloseable {
         if (open == null) {
             open = openOrReadOnly(create);
             db = open;
-            OneShotDatabaseProvider.report(open, messages);
+            OneShotDatabaseProvider.report(open, directory, messages);
         }
         return open;
     }

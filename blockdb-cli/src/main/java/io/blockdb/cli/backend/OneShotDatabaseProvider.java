@@ -77,15 +77,15 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
     private <T> T with(Options how, Work<T> work) throws IOException {
         try (BlockDb db = BlockDb.open(directory, how)) {
             reportRecovery(db, messages);
-            return work.with(
-                    new EmbeddedDatabase(db, () -> shardNoted = shardNoted || SingleShardGuard.note(db, messages)));
+            return work.with(new EmbeddedDatabase(
+                    db, () -> shardNoted = shardNoted || SingleShardGuard.note(db, directory, messages)));
         }
     }
 
     /** Prints what had to be recovered when the database was opened, and whether it is only one shard. */
-    public static void report(BlockDb db, ErrorOutput messages) throws IOException {
+    public static void report(BlockDb db, Path directory, ErrorOutput messages) throws IOException {
         reportRecovery(db, messages);
-        SingleShardGuard.note(db, messages);
+        SingleShardGuard.note(db, directory, messages);
     }
 
     private static void reportRecovery(BlockDb db, ErrorOutput messages) {

@@ -84,6 +84,42 @@ final class DoctorTest {
     }
 
     @Test
+    void anEmptyLedgerAsksForItsVolumeFirst() throws Exception {
+        cli.run("put", "k", "v").done();
+        cli.run("checkpoint").done();
+        Path ledger = cli.directory().resolve("ledger");
+        Files.move(ledger, temp.resolve("volume"));
+        Files.createDirectory(ledger);
+        Map<String, String> before = cli.fingerprint();
+        String database = section(cli.run("doctor").out(), "Database");
+        assertTrue(database.matches("(?s)[^✗]*✗ ledger [^✗]*is it mounted[^✗]*→ mount the volume[^✗]*"), database);
+        CliHarness.Result repair = cli.run("verify", "--repair");
+        assertEquals(ExitCode.NO, repair.exit());
+        assertTrue(
+                repair.err().matches("(?s)[^\\n]*failed\\n[^\\n]*is it mounted.*Nothing was changed.*"), repair.err());
+        assertFalse(repair.err().contains("Lost:"), repair.err());
+        assertEquals(before, cli.fingerprint());
+    }
+
+    @Test
+    void anOlderLedgerIsNotTakenForAShard() throws Exception {
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
+            // Retention raises the level above that of shards, so the layout is looked up.
+            db.createTable(TableName.of("visits"), TablePolicy.VERSIONED, true);
+            db.retention().eraseAfter(TableName.of("visits"), Duration.ofDays(1), "");
+        }
+        Path segment = cli.directory().resolve("ledger/0000000001.seg");
+        byte[] older = Files.readAllBytes(segment);
+        cli.run("put", "k", "v").done();
+        Files.write(segment, older);
+        String alone = cli.run("get", "k").err();
+        assertTrue(alone.contains("damaged") && !alone.contains("only one shard"), alone);
+        Files.createDirectory(cli.directory().resolve("shards"));
+        String sharded = cli.run("get", "k").err();
+        assertTrue(sharded.contains("only one shard"), sharded);
+    }
+
+    @Test
     void noDatabaseIsAWarningAndNoneIsCreated() {
         String doctor = cli.run("doctor").done();
         assertTrue(section(doctor, "Database").startsWith("Database\n  ! state"), doctor);

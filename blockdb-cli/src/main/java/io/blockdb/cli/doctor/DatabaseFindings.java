@@ -7,6 +7,7 @@ import io.blockdb.cli.backend.DatabaseProvider;
 import io.blockdb.cli.backend.DatabaseStatistics;
 import io.blockdb.cli.backend.LastSignature;
 import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.cli.output.MountQuestion;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.IndexBehindException;
 import io.blockdb.db.NoDatabaseException;
@@ -63,8 +64,7 @@ final class DatabaseFindings {
             database.findings.add(Finding.problem(
                     SECTION, "format", ErrorReport.text(e), "use the version that wrote it, or a newer one"));
         } catch (CorruptionException e) {
-            database.findings.add(Finding.problem(
-                    SECTION, "ledger", ErrorReport.text(e), "run 'verify', and restore the files from a backup"));
+            database.damaged(ErrorReport.text(e));
         } catch (IOException e) {
             String advice = source.directory() == null
                     ? "check the server's log"
@@ -101,8 +101,21 @@ final class DatabaseFindings {
         findings.add(Finding.ok(SECTION, name, text));
     }
 
+    private void damaged(String text) {
+        String advice = MountQuestion.isIn(text)
+                ? "mount the volume of ledger/; only if it has none, or the volume is lost, restore from a backup"
+                : "run 'verify', and restore the files from a backup";
+        findings.add(Finding.problem(SECTION, "ledger", text, advice));
+    }
+
     private void opened(DatabaseStatistics statistics) {
         Stats stats = statistics.stats();
+        for (String note : stats.recoveryNotes()) {
+            if (MountQuestion.isIn(note)) {
+                damaged(note);
+                return; // All other findings would describe a ledger without blocks.
+            }
+        }
         add("ledger id", stats.ledgerId());
         add(
                 "ledger",
@@ -125,8 +138,7 @@ final class DatabaseFindings {
                 continue;
             }
             if (note.startsWith("The ledger is damaged")) {
-                findings.add(
-                        Finding.problem(SECTION, "ledger", note, "run 'verify', and restore the files from a backup"));
+                damaged(note);
                 continue;
             }
             findings.add(Finding.warning(

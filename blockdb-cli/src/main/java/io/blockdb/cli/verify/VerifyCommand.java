@@ -11,6 +11,7 @@ import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.DurationText;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.MountQuestion;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.db.RootClaim;
@@ -170,7 +171,9 @@ public final class VerifyCommand extends SentenceCommand {
             printReport(report);
         }
         if (format == OutputFormat.TABLE) {
-            report.notes().forEach(note -> messages().note(Text.printable(note)));
+            report.notes().stream()
+                    .filter(note -> report.valid() || !MountQuestion.isIn(note))
+                    .forEach(note -> messages().note(Text.printable(note)));
         }
         return report.valid() ? ExitCode.DONE : ExitCode.NO;
     }
@@ -223,6 +226,9 @@ public final class VerifyCommand extends SentenceCommand {
 
     private void printReport(VerifyReport report) {
         messages().line(messages().style().bad("✗") + " Blockchain integrity verification failed");
+        report.notes().stream()
+                .filter(MountQuestion::isIn)
+                .forEach(note -> messages().line("  " + Text.printable(note)));
         show(report);
     }
 

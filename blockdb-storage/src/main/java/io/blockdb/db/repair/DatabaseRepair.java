@@ -30,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +40,7 @@ import org.slf4j.LoggerFactory;
  * from it.
  *
  * <ol>
+ * <li>If {@code ledger/} is empty, its volume may not be mounted. Ask that, and change nothing.
  * <li>Repair a damaged ledger with {@link LedgerRepairer}. Headers and seals are restored from the surrounding data. Blocks
  *   are taken only from the given copy, and only if the blocks on both sides of the gap confirm them. All erasures are
  *   carried out again.
@@ -59,6 +61,10 @@ public final class DatabaseRepair {
     private static final String TREE = "tree/";
     private static final String LEDGER = "ledger/";
     private static final String HEAD = "ledger/HEAD";
+    private static final String UNMOUNTED =
+            "ledger/ has no files. If it has a volume of its own, is it mounted? Nothing"
+                    + " was changed. If the ledger is really lost, remove the empty directory or mount a new volume there, and"
+                    + " run 'verify --repair --from-backup DIR'";
 
     /** The report names so many lost values. One lost segment can have the erasures of a million. */
     private static final int VALUES_NAMED = 1000;
@@ -103,6 +109,9 @@ public final class DatabaseRepair {
     }
 
     public RepairReport run() throws IOException {
+        if (mayBeUnmounted()) {
+            return new RepairReport(false, "", List.of(), List.of(), List.of(UNMOUNTED));
+        }
         Quarantine quarantine =
                 new Quarantine(fileSystem, root, options.environment().clock().micros(), copy);
         boolean rebuild;
@@ -133,6 +142,21 @@ public final class DatabaseRepair {
                     root.relativize(report).toString(), "the interrupted repair that it describes was completed"));
         }
         return ended(quarantine);
+    }
+
+    /**
+     * Whether the ledger may be whole on a volume that is not mounted. Blocks from a copy would then begin a second ledger
+     * under the mount point. So they go only into a mounted volume, or into a directory that the repair creates.
+     */
+    private boolean mayBeUnmounted() throws IOException {
+        try (DataDirectory data = DataDirectory.openBesideWriter(fileSystem, root)) {
+            Path ledger = data.ledger();
+            if (!fileSystem.exists(ledger)) {
+                return copy == null;
+            }
+            return Set.of("lost+found").containsAll(fileSystem.list(ledger))
+                    && (copy == null || !fileSystem.isMountPoint(ledger));
+        }
     }
 
     private RepairReport ended(Quarantine quarantine) throws IOException {

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -25,10 +26,20 @@ public final class AtomicOutputFile implements Closeable {
 
     /** Starts to write a file. An existing file stays as it is until {@link #complete}. */
     public AtomicOutputFile(Path file) throws IOException {
+        this(file, false);
+    }
+
+    /** @param ownerOnly whether only its owner may read and write it, where the file system has POSIX permissions */
+    public AtomicOutputFile(Path file, boolean ownerOnly) throws IOException {
         boolean regular = Files.isRegularFile(file);
         target = regular ? file.toRealPath() : file.toAbsolutePath();
         int number = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
         part = regular || !Files.exists(file) ? Path.of(target + "." + number + ".part") : null;
+        if (ownerOnly
+                && part != null
+                && part.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            Files.createFile(part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        }
         out = new FileOutputStream((part == null ? target : part).toFile());
     }
 

@@ -196,7 +196,7 @@ public final class ExportCommand extends BaseCommand {
             Moment snapshot = db.now();
             Exporter exporter;
             Definitions written;
-            try (ExportTarget target = ExportTarget.open("--output", file, force, out());
+            try (ExportTarget target = ExportTarget.open("--output", file, force, out(), /* ownerOnly= */ true);
                     ProgressBar bar = new ProgressBar(session(), "Exporting", showsProgress())) {
                 ExportRowWriter rows = ExportRowWriter.forDefinitions(target.out());
                 exporter = new Exporter(snapshot, only, range, rows, showsProgress() ? bar : null);

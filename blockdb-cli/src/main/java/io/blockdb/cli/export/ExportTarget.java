@@ -42,11 +42,17 @@ final class ExportTarget implements AutoCloseable {
      * @param force whether to replace an existing file
      */
     static ExportTarget open(String option, String file, boolean force, Output standard) throws IOException {
+        return open(option, file, force, standard, false);
+    }
+
+    /** @param ownerOnly whether only its owner may read the file */
+    static ExportTarget open(String option, String file, boolean force, Output standard, boolean ownerOnly)
+            throws IOException {
         if (file.equals("-")) {
             return new ExportTarget(standard, null, option, force);
         }
         check(option, file, force);
-        NamedFile named = new NamedFile(new AtomicOutputFile(Path.of(file)).removedOnExit(), file);
+        NamedFile named = new NamedFile(new AtomicOutputFile(Path.of(file), ownerOnly).removedOnExit(), file);
         return new ExportTarget(packed(named, file.endsWith(".gz")), named, option, force);
     }
 

@@ -57,11 +57,12 @@ public final class PreviousLedgers {
                                         .formatted(
                                                 previous.get(0).origin().ledgerId(),
                                                 previous.size() == 1 ? "" : " and " + (previous.size() - 1) + " more")
-                                + " repeat the " + what + " there");
+                                + " repeat the " + what + " there, and in every database that it continues");
             }
         } catch (IOException e) {
             messages.warning("if this database continues another one, repeat the " + what
-                    + " there. That could not be looked up: " + ErrorReport.text(e));
+                    + " there, and in every database that it continues. That could not be looked up: "
+                    + ErrorReport.text(e));
         }
     }
 }

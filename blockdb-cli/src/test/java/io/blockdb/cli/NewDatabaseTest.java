@@ -31,6 +31,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,6 +42,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Continuing in a new database: {@code export --definitions} and {@code import --definitions}. */
@@ -257,7 +260,7 @@ class NewDatabaseTest {
         Path ahead = edited("\"time\":" + field(Files.readString(exported), "time"), "\"time\":" + future);
         assertWritesNothing(next, "import --definitions " + ahead, 1, "periods could end too early");
         for (Map.Entry<Path, String> damage : Map.of(
-                        edited("{\"section\":\"end\"}\n", ""), "cut off",
+                        edited("{\"section\":\"end\",\"records\":15}\n", ""), "cut off",
                         edited("\"keep\":\"10y\"", "\"keep\":\"10y\",\"kept\":1"), "unknown field 'kept'",
                         edited("\"keep\":\"10y\"", "\"keep\":\"12y\""), "cannot be erased after 11y",
                         edited("amount >= 0", "amount >="), "line ",
@@ -293,7 +296,8 @@ class NewDatabaseTest {
         String reminder = "ledger "
                 + ok(old, "checkpoint").lines().findFirst().orElseThrow().replaceAll(".*/", "");
         assertRefused(run(next, "hold place new --table people --reason r"), 0, reminder + "): repeat the hold there");
-        assertRefused(run(next, "hold release new"), 0, "repeat the release there");
+        assertRefused(
+                run(next, "hold release new"), 0, "repeat the release there, and in every database that it continues");
         assertRefused(run(next, "erase bob/1 -t people"), 1, "repeat the erasure there");
         ok(next, "put bob/1 again -t people");
         assertRefused(erase(next, "people", "bob/1"), 0, "repeat the erasure there");
@@ -445,8 +449,7 @@ class NewDatabaseTest {
             gate.passes = write -> false;
             for (List<String> change : List.of(
                     List.of("table alter invoices --erase-after 10y", "table alter invoices --erase-after 20y"),
-                    List.of("table alter visits --erasable on", "table alter visits --erasable off"),
-                    List.of("hold release case-17", "hold place case-17 --table people --prefix ada/ --reason r"))) {
+                    List.of("table alter visits --erasable on", "table alter visits --erasable off"))) {
                 ok(next, change.get(0));
                 assertRefused(run(client(gate.front.url(), token), command), 1, "after the import began");
                 ok(next, change.get(1));
@@ -456,6 +459,78 @@ class NewDatabaseTest {
             assertRefused(run(next, command), 0, "continuing it");
             assertProtectsAsTheOldOne(next);
         }
+    }
+
+    @Test
+    void aContinuedImportKeepsWhatWasWrittenAndReleasedSince() throws IOException {
+        CliHarness directory = directory("next");
+        String token = admin(directory);
+        addPrincipals(directory);
+        String command = "import --definitions --batch-size 1 " + exported;
+        try (Server server = serve(directory, 1);
+                Gate gate = new Gate(server)) {
+            CliHarness next = client(server, token);
+            CliHarness gated = client(gate.front.url(), token);
+            gate.passes = write -> !write.path().contains("batch");
+            assertRefused(run(gated, command), 3, "gate");
+            ok(next, """
+                    hold release case-17
+                    index delete invoices by_amount
+                    put ada/1 mine -t people
+                    put session mine -t people
+                    delete session -t people
+                    put v1 mine -t visits
+                    put v2 mine -t visits
+                    put f1 mine -t frozen
+                    put p2 {"amount":6} -t payments""");
+            assertEquals(0, erase(next, "people", "ada/1").exit());
+            assertEquals(0, erase(next, "frozen", "f1").exit());
+
+            // This put comes after the import has looked for the key, and before its batch.
+            gate.passes = write -> {
+                if (write.path().contains("batch") && write.body().contains("people")) {
+                    ok(next, "put bob/1 mine -t people");
+                }
+                return true;
+            };
+            assertRefused(run(gated, command), 1, "it continues");
+
+            Result continued = run(next, command);
+            assertRefused(continued, 0, "hold 'case-17' was released after the import began, and that stays so");
+            assertContains(continued.err(), "index 'by_amount' of table 'invoices' was changed");
+            assertContains(continued.err(), "left 4 keys unchanged");
+            assertEquals("mine\n", ok(next, "get bob/1 -t people"));
+            assertEquals("mine\n", ok(next, "get v2 -t visits"));
+            assertEquals("erasable\n", ok(next, "get v3 -t visits"));
+            assertEquals(1, ok(next, "history ada/1 -t people").lines().count());
+            assertEquals(1, run(next, "get session -t people").exit());
+            assertFalse(ok(next, "hold list").contains("case-17"));
+            assertWritesNothing(next, command, 0, "already imported");
+        }
+    }
+
+    @Test
+    void aMissingRecordIsAWarning() throws IOException {
+        String record = Files.readAllLines(exported).stream()
+                .filter(line -> line.contains("\"bob/1\""))
+                .findFirst()
+                .orElseThrow();
+        assertWritesNothing(
+                prepared("next"),
+                "import --definitions --dry-run " + edited(record + "\n", ""),
+                0,
+                "has 14 records, but the export wrote 15");
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void onlyItsOwnerReadsTheFile() throws IOException {
+        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(exported)));
+        Path plain = temp.resolve("plain.jsonl");
+        ok(old, "export -o " + plain);
+        assertEquals(
+                Files.getPosixFilePermissions(Files.createFile(temp.resolve("usual"))),
+                Files.getPosixFilePermissions(plain));
     }
 
     /** The recipe of the manual, between servers. */
@@ -579,7 +654,7 @@ class NewDatabaseTest {
             ok(client(gate.front.url(), token), "import --definitions " + file);
             Map<Boolean, Long> reads = gate.front.asked().stream()
                     .collect(Collectors.partitioningBy(asked -> asked.method().equals("GET"), Collectors.counting()));
-            assertTrue(reads.get(true) < 30 && reads.get(false) < 4 * tables + 10, reads::toString);
+            assertTrue(reads.get(true) < tables + 30 && reads.get(false) < 4 * tables + 10, reads::toString);
         }
         assertEquals(state(from), state(to));
 

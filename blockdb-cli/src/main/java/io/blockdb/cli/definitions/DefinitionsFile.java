@@ -17,13 +17,20 @@ import java.util.Set;
  * @param earlier the records that are erasable although their table is not, or the other way round
  * @param later all other records
  * @param violations for each table, how many of its records fail its rule, because they are older than the rule
+ * @param exportedRecords how many records the export has written, as the last line says
  */
 public record DefinitionsFile(
         Definitions.Source source,
         Definitions definitions,
         Section earlier,
         Section later,
-        Map<TableName, Long> violations) {
+        Map<TableName, Long> violations,
+        long exportedRecords) {
+
+    /** How many records the file has. */
+    public long records() {
+        return earlier.records() + later.records();
+    }
 
     /**
      * A section of records. Offsets count the bytes of the unpacked file.
@@ -68,7 +75,8 @@ public record DefinitionsFile(
             if (input.next() || input.mark() != null) {
                 throw new UsageException("there is more text after the end of the export");
             }
-            return new DefinitionsFile(source, lines.definitions(), earlier, later, violations.counts());
+            return new DefinitionsFile(
+                    source, lines.definitions(), earlier, later, violations.counts(), input.exportedRecords());
         } catch (UsageException | IllegalArgumentException e) {
             throw new UsageException(name + ": line " + input.line() + ": " + e.getMessage() + "; nothing was written");
         }

@@ -78,6 +78,7 @@ public final class ImportPlan {
 
     private final Map<Phase, List<Step>> steps = new EnumMap<>(Phase.class);
     private final Set<String> conflicts = new LinkedHashSet<>();
+    private final Set<String> keptChanges = new LinkedHashSet<>();
 
     /** The tables of the database that the file does not define. */
     private final Set<TableName> others;
@@ -125,6 +126,11 @@ public final class ImportPlan {
     /** Why the import must not write; each is a sentence. */
     public List<String> conflicts() {
         return List.copyOf(conflicts);
+    }
+
+    /** What an admin has changed after the import began, and the import leaves so; each is a sentence. */
+    public List<String> keptChanges() {
+        return List.copyOf(keptChanges);
     }
 
     /** Whether an earlier run has begun this import. */
@@ -228,7 +234,7 @@ public final class ImportPlan {
         } else if (existing.policy() != wanted.policy()
                 || existing.erasable() != erasable
                 || (created && !existing.declared())) {
-            changed("the policy or --erasable of table '" + name + "'");
+            mustBeAsInFile("the policy or --erasable of table '" + name + "'");
         }
         // Only an erasable table can have erase_after, so that period comes with the alter.
         RetentionRule retention =
@@ -245,7 +251,7 @@ public final class ImportPlan {
         TableName name = table.name();
         SystemEntry periods = target.entries(SystemEntry.RETENTION).get(name.toString());
         if (periods != null && erasesEarlier(periods.fields(), retention)) {
-            changed("the retention of table '" + name + "'");
+            mustBeAsInFile("the retention of table '" + name + "'");
         }
         SystemEntry rule = target.entries(SystemEntry.RULES).get(name.toString());
         if (rule != null && !rule.fields().text("require").equals(table.rule())) {
@@ -284,8 +290,24 @@ public final class ImportPlan {
                                 || eraseAfter < rule.eraseAfter().toSeconds()));
     }
 
+    /** For a difference that would decide when the remaining records can be erased. */
+    private void mustBeAsInFile(String what) {
+        conflicts.add(what + " is not as in the file"
+                + (isBegun()
+                        ? ": it was changed after the import began. Records are imported only while 'table alter' has set it as in the file"
+                        : ""));
+    }
+
     private void changed(String what) {
-        conflicts.add(what + " is not as in the file" + (isBegun() ? ": it was changed after the import began" : ""));
+        if (isBegun()) {
+            keep(what + " was changed");
+        } else {
+            mustBeAsInFile(what);
+        }
+    }
+
+    private void keep(String change) {
+        keptChanges.add(change + " after the import began, and that stays so");
     }
 
     private void planHolds() throws IOException {
@@ -295,7 +317,7 @@ public final class ImportPlan {
             if (found == null || !(found.isActive() || isSinceBegin(found))) {
                 define(Phase.HOLDS, hold);
             } else if (!found.isActive()) {
-                conflicts.add("hold '" + hold.name() + "' was released after the import began");
+                keep("hold '" + hold.name() + "' was released");
             } else if (!found.fields().text("table").equals(hold.table().toString())
                     || !found.fields().text("prefix").equals(Base64.getEncoder().encodeToString(hold.prefix()))) {
                 conflicts.add("hold '" + hold.name() + "' stands here for other keys: rename it in the file");
@@ -393,7 +415,7 @@ public final class ImportPlan {
         if (isBegun()) {
             for (SystemEntry entry : target.history(SystemEntry.PRINCIPALS, principal.id())) {
                 if (grants.removeAll(entry.grants())) {
-                    conflicts.add("principal '" + principal.name() + "' has lost a role after the import began");
+                    keep("principal '" + principal.name() + "' has lost a role");
                 }
                 if (!isSinceBegin(entry)) {
                     break; // That was its state when the import began.

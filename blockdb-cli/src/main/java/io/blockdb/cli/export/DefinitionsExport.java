@@ -16,6 +16,7 @@ import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.prove.LedgerOption;
 import io.blockdb.cli.prove.SigningSource;
 import io.blockdb.db.TableInfo;
+import io.blockdb.imports.rows.DefinitionsInput;
 import io.blockdb.imports.rows.DefinitionsInput.Mark;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.service.Entry;
@@ -100,7 +101,7 @@ final class DefinitionsExport {
                     table.name(),
                     earlier.getOrDefault(table.name(), entry -> false).negate());
         }
-        write(Mark.END, out);
+        out.write((DefinitionsInput.lastLine(exporter.rows()) + "\n").getBytes(UTF_8));
         return definitions;
     }
 

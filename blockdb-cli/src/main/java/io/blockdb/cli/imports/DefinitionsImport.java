@@ -14,11 +14,11 @@ import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.db.NoDatabaseException;
-import io.blockdb.imports.DatabaseTarget;
 import io.blockdb.imports.ImportBatch;
 import io.blockdb.imports.ImportBatcher;
 import io.blockdb.imports.ImportedRange;
 import io.blockdb.imports.Importer;
+import io.blockdb.imports.NewKeysTarget;
 import io.blockdb.imports.rows.DefinitionsInput;
 import io.blockdb.imports.rows.LineSource;
 import io.blockdb.proof.Sha256;
@@ -38,13 +38,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code import --definitions}: checks the whole file, plans, and then writes definitions and records in the plan's order.
- * It stops at the first record that cannot be written, so the grants come only after all records.
+ * It stops at the first record that cannot be written, so the grants come only after all records. A record whose
+ * key the database has ever had is left out.
  *
  * <p>Threading: one thread at a time.
  */
 final class DefinitionsImport {
     private static final int CONFLICTS_SHOWN = 20;
     private static final int ID_BYTES = 16;
+
+    /** A batch has each key twice: in its put and in its condition. */
+    private static final long BATCH_BYTES = WriteLimits.BATCH_BYTES / 2;
 
     /**
      * What a run has done.
@@ -55,6 +59,11 @@ final class DefinitionsImport {
      */
     record Result(boolean refused, @Nullable Importer records, long resumedBehindLine) {
         static final Result REFUSED = new Result(true, null, 0);
+    }
+
+    /** Takes the batches of a section, and returns whether it wants the next one. */
+    private interface BatchVisitor {
+        boolean visit(ImportBatch batch) throws IOException;
     }
 
     private final CliSession session;
@@ -100,6 +109,13 @@ final class DefinitionsImport {
     }
 
     Result run(DatabaseProvider source, boolean dryRun) throws IOException {
+        if (file.records() != file.exportedRecords()) {
+            messages.warning("%s has %s, but the export wrote %s. Export again, unless you have edited the records"
+                    .formatted(
+                            name,
+                            CountFormat.format(file.records(), "record"),
+                            CountFormat.format(file.exportedRecords())));
+        }
         // A refused import must not leave an empty database behind.
         if (!exists(source)) {
             ImportPlan plan = new ImportPlan(file, new TargetState(now(session)), id(""), 0);
@@ -133,7 +149,12 @@ final class DefinitionsImport {
         TargetState state = new TargetState(db);
         ResumePoint last = journal.last(db);
         ResumePoint from = last == null ? ResumePoint.start(0, "") : last;
+        NewKeysTarget target =
+                new NewKeysTarget(db, last == null ? ImportedRange.nothing(db) : journal.written(db, last.run()));
         ImportPlan plan = new ImportPlan(file, state, id(db.author()), from.offset());
+        if (plan.isBegun()) {
+            plan = new ImportPlan(file, state, id(db.author()), done(target, from));
+        }
         if (plan.isComplete()) {
             messages.note("this file was already imported, and nothing is written again");
             plan.conflicts().stream().limit(CONFLICTS_SHOWN).forEach(messages::note);
@@ -145,14 +166,13 @@ final class DefinitionsImport {
             }
             noteViolations();
         }
+        plan.keptChanges().stream().limit(CONFLICTS_SHOWN).forEach(messages::note);
         if (dryRun) {
             return new Result(false, null, from.lines());
         }
         try (ProgressBar bar = new ProgressBar(session, "Importing", true)) {
             ImportProgress progress = new ImportProgress(messages, bar, Files.size(Path.of(name)));
-            ImportedRange written = last == null ? ImportedRange.nothing(db) : journal.written(db, last.run());
-            Importer importer = new Importer(
-                    new DatabaseTarget(db, written, Author.NONE), journal.after(from), true, false, progress);
+            Importer importer = new Importer(target, journal.after(from), true, true, progress);
             try {
                 write(db, plan, importer, from, bar);
             } catch (IOException | RuntimeException e) {
@@ -161,8 +181,33 @@ final class DefinitionsImport {
                         + " the same command again: it continues");
                 throw e;
             }
+            if (importer.existing() > 0) {
+                bar.clear();
+                messages.note("left %s unchanged, which somebody has put, deleted or erased here after the import began"
+                        .formatted(CountFormat.format(importer.existing(), "key")));
+            }
             return new Result(false, importer, from.lines());
         }
+    }
+
+    /**
+     * The offset up to which no record is left to write. It may be after the journal's, because a batch whose records are all
+     * left out writes no request id.
+     */
+    private long done(NewKeysTarget target, ResumePoint from) throws IOException {
+        long[] done = {from.offset()};
+        BatchVisitor passWritten = batch -> {
+            boolean written = target.unchanged(batch.operations()).size()
+                    == batch.operations().size();
+            if (written) {
+                done[0] = batch.offset();
+            }
+            return written;
+        };
+        if (read(file.earlier(), from, passWritten)) {
+            read(file.later(), from, passWritten);
+        }
+        return done[0];
     }
 
     private boolean isRefused(ImportPlan plan) {
@@ -203,19 +248,30 @@ final class DefinitionsImport {
     }
 
     private void write(DefinitionsFile.Section section, Importer importer, ResumePoint from) throws IOException {
+        read(section, from, batch -> {
+            importer.write(batch);
+            return true;
+        });
+    }
+
+    /** Reads the batches of a section after a place. Returns whether the visitor has wanted all of them. */
+    private boolean read(DefinitionsFile.Section section, ResumePoint from, BatchVisitor visitor) throws IOException {
         if (!section.hasRecordsAfter(from.offset())) {
-            return;
+            return true;
         }
         try (LineSource source = FileArgument.open(name, session);
                 DefinitionsInput input = new DefinitionsInput(source, session.clock())) {
             input.skipTo(Math.max(section.offset(), from.offset()), Math.max(section.lines(), from.lines()));
             try (ImportReader reader = new ImportReader(
-                    new ImportBatcher(input, source::bytesRead, session.clock(), batchSize, WriteLimits.BATCH_BYTES))) {
+                    new ImportBatcher(input, source::bytesRead, session.clock(), batchSize, BATCH_BYTES))) {
                 for (ImportBatch batch = reader.take(); batch != null; batch = reader.take()) {
                     session.cancellation().check();
-                    importer.write(batch);
+                    if (!visitor.visit(batch)) {
+                        return false;
+                    }
                 }
             }
         }
+        return true;
     }
 }

@@ -249,7 +249,7 @@ public final class ImportCommand extends SentenceCommand {
         }
         DefinitionsFile read = work.file();
         long tables = read.definitions().tables().size();
-        long records = read.earlier().records() + read.later().records();
+        long records = read.records();
         Importer importer = result.records();
         if (format != OutputFormat.JSON) {
             String summary = read.definitions().summary();

@@ -7,6 +7,8 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,16 +27,18 @@ public final class DefinitionsInput implements OperationInput {
     /** The type of a record's line. */
     public static final String RECORD = "record";
 
+    private static final Pattern LAST_LINE = Pattern.compile("\\{\"section\":\"end\",\"records\":(\\d{1,18})}");
+
     /** A line that ends a section. */
     public enum Mark {
         /** The records follow that are erasable although their table no longer is, or the other way round. */
         EARLIER_RECORDS("records from before an alter"),
         /** All other records follow. */
         RECORDS("records"),
-        /** Nothing follows. */
+        /** Nothing follows. Its line also has the number of records: see {@link DefinitionsInput#lastLine}. */
         END("end");
 
-        private static final List<Mark> ALL = List.of(values());
+        private static final List<Mark> PLAIN = List.of(EARLIER_RECORDS, RECORDS);
         private static final int LENGTH_MAX = 64;
 
         private final String line;
@@ -52,6 +56,7 @@ public final class DefinitionsInput implements OperationInput {
     private final JsonInput objects;
     private final OperationParser parser;
     private @Nullable Mark mark;
+    private long exportedRecords;
 
     public DefinitionsInput(LineSource source, InstantSource clock) {
         this.objects = new JsonInput(source.content());
@@ -63,6 +68,16 @@ public final class DefinitionsInput implements OperationInput {
         return line.startsWith("{\"" + FIRST_FIELD + "\":");
     }
 
+    /** The line of {@link Mark#END} in a file with a number of records. */
+    public static String lastLine(long records) {
+        return "{\"section\":\"end\",\"records\":" + records + "}";
+    }
+
+    /** The number of records that the last line names. Valid once that line was read. */
+    public long exportedRecords() {
+        return exportedRecords;
+    }
+
     /** Goes to the next line; false at the end of the section. The call after that begins the next section. */
     @Override
     public boolean next() throws IOException {
@@ -72,10 +87,15 @@ public final class DefinitionsInput implements OperationInput {
         }
         if (objects.length() <= Mark.LENGTH_MAX) {
             String text = text();
-            mark = Mark.ALL.stream()
+            mark = Mark.PLAIN.stream()
                     .filter(each -> each.line.equals(text))
                     .findAny()
                     .orElse(null);
+            Matcher last = LAST_LINE.matcher(text);
+            if (last.matches()) {
+                mark = Mark.END;
+                exportedRecords = Long.parseLong(last.group(1));
+            }
         }
         return mark == null;
     }

@@ -213,34 +213,7 @@ class RepairTest {
         MemoryFileSystem anchorOnly = files.processCrashClone();
         deleteBelow(anchorOnly, "ledger", "");
         deleteBelow(anchorOnly, "index", "");
-        Path ledger = Workload.ROOT.resolve("ledger");
-        Map<String, String> findings = findings(name(1));
-        Object before = anchorOnly.snapshot();
-        for (boolean withCopy : List.of(false, true)) {
-            RepairReport asked = repair(anchorOnly, findings, withCopy);
-            assertFalse(asked.repaired());
-            assertEquals(List.of(), asked.losses());
-            assertTrue(asked.notRepaired().get(0).contains("is it mounted?"), asked::toString);
-            assertEquals(before, anchorOnly.snapshot());
-        }
-        MemoryFileSystem newVolume = anchorOnly.processCrashClone();
-        newVolume.mount(ledger, 1L << 40);
-        anchorOnly.delete(ledger);
-        for (MemoryFileSystem disk : List.of(anchorOnly, newVolume)) {
-            assertFalse(BlockDb.verify(Workload.ROOT, options(disk), (done, total, blocks) -> {})
-                    .valid());
-            assertEquals(List.of(), repair(disk, findings, false).losses());
-            Path other = Path.of("/mnt/other");
-            MemoryFileSystem mistaken = disk.processCrashClone();
-            mistaken.createDirectories(ledger);
-            mistaken.mount(ledger, 1L << 40);
-            BlockDb.open(other, Workload.options(mistaken, seed + 1)).close();
-            assertThrows(
-                    BackupRefusedException.class,
-                    () -> Repair.repair(Workload.ROOT, options(mistaken), findings, other, QUIET));
-            assertTrue(repair(disk, findings, true).repaired());
-            checkWhole(disk);
-        }
+        comesBack(anchorOnly);
         MemoryFileSystem manifestOnly = files.processCrashClone();
         deleteBelow(manifestOnly, "ledger", "");
         manifestOnly.delete(Workload.ROOT.resolve("keys/ANCHOR"));
@@ -262,9 +235,16 @@ class RepairTest {
         Map<String, String> findings = new LinkedHashMap<>();
         found.failures().forEach(failure -> findings.putIfAbsent(failure.file(), failure.reason()));
         assertTrue(findings.keySet().stream().allMatch(file -> file.startsWith("ledger/")), findings::toString);
+        Object before = disk.snapshot();
         RepairReport alone = repair(disk, findings, false);
         assertFalse(alone.repaired());
-        assertEquals(0, alone.losses().get(0).fromHeight(), alone::toString);
+        if (disk.list(Workload.ROOT.resolve("ledger")).isEmpty()) {
+            assertTrue(alone.notRepaired().get(0).contains("is it mounted?"), alone::toString);
+            assertEquals(List.of(), alone.losses());
+            assertEquals(before, disk.snapshot());
+        } else {
+            assertEquals(0, alone.losses().get(0).fromHeight(), alone::toString);
+        }
         Path other = Path.of("/mnt/other");
         BlockDb.open(other, Workload.options(disk, seed + 1)).close();
         assertThrows(

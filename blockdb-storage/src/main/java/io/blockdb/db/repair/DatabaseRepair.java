@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * from it.
  *
  * <ol>
- * <li>If {@code ledger/} is empty, its volume may not be mounted. Ask that, and change nothing.
+ * <li>If {@code ledger/} is empty, its volume may not be mounted. Without a copy, ask that and change nothing.
  * <li>Repair a damaged ledger with {@link LedgerRepairer}. Headers and seals are restored from the surrounding data. Blocks
  *   are taken only from the given copy, and only if the blocks on both sides of the gap confirm them. All erasures are
  *   carried out again.
@@ -63,8 +63,7 @@ public final class DatabaseRepair {
     private static final String HEAD = "ledger/HEAD";
     private static final String UNMOUNTED =
             "ledger/ has no files. If it has a volume of its own, is it mounted? Nothing"
-                    + " was changed. If the ledger is really lost, remove the empty directory or mount a new volume there, and"
-                    + " run 'verify --repair --from-backup DIR'";
+                    + " was changed. If the ledger is really lost, run 'verify --repair --from-backup DIR'";
 
     /** The report names so many lost values. One lost segment can have the erasures of a million. */
     private static final int VALUES_NAMED = 1000;
@@ -144,18 +143,14 @@ public final class DatabaseRepair {
         return ended(quarantine);
     }
 
-    /**
-     * Whether the ledger may be whole on a volume that is not mounted. Blocks from a copy would then begin a second ledger
-     * under the mount point. So they go only into a mounted volume, or into a directory that the repair creates.
-     */
+    /** Whether the ledger may be whole on a volume that is not mounted. Whoever names a copy has decided that it is lost. */
     private boolean mayBeUnmounted() throws IOException {
+        if (copy != null) {
+            return false;
+        }
         try (DataDirectory data = DataDirectory.openBesideWriter(fileSystem, root)) {
-            Path ledger = data.ledger();
-            if (!fileSystem.exists(ledger)) {
-                return copy == null;
-            }
-            return Set.of("lost+found").containsAll(fileSystem.list(ledger))
-                    && (copy == null || !fileSystem.isMountPoint(ledger));
+            return !fileSystem.exists(data.ledger())
+                    || Set.of("lost+found").containsAll(fileSystem.list(data.ledger()));
         }
     }
 

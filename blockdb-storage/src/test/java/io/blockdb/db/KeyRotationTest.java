@@ -23,6 +23,8 @@ import io.blockdb.proof.VerifierKey;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
@@ -282,6 +284,31 @@ class KeyRotationTest {
         disk.setContent(pem(key), pem);
         try (BlockDb db = open(options)) {
             assertTrue(signed(db, key));
+        }
+    }
+
+    @Test
+    void aKeyThatAnEditorHasSavedSignsAndIsNoDamage() throws IOException {
+        try (BlockDb db = open(options)) {
+            VerifierKey key = db.keys().get(0).key();
+            String pem = new String(disk.content(pem(key)), UTF_8);
+            List<String> texts = List.of(
+                    pem,
+                    pem.replace("\n", "\r\n"),
+                    pem.replace("\n", ""),
+                    pem.replace('\n', ' '),
+                    pem.replace('\n', ' ').replace(' ', '\u00A0'));
+            int writes = 0;
+            for (String text : texts) {
+                for (Charset charset : List.of(UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+                    for (String mark : List.of("", "\uFEFF")) {
+                        disk.setContent(pem(key), (mark + text).getBytes(charset));
+                        db.put(("k" + writes++).getBytes(UTF_8), new byte[1]);
+                        assertTrue(signed(db, key));
+                        assertValid(db, charset + ", form " + writes);
+                    }
+                }
+            }
         }
     }
 

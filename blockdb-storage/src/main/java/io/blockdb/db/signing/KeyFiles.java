@@ -3,6 +3,7 @@ package io.blockdb.db.signing;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Options;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.KeyFileText;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
@@ -230,7 +231,7 @@ public final class KeyFiles {
             bytes = new byte[(int) size];
             file.read(0, bytes, 0, bytes.length);
         }
-        String pem = bytes.length > 0 && bytes[0] == DER_SEQUENCE ? pemOf(bytes) : text(bytes);
+        String pem = pem(bytes);
         Map.Entry<String, SigningKey> known = parsed;
         try {
             if (known == null || !known.getKey().equals(pem)) {
@@ -244,8 +245,9 @@ public final class KeyFiles {
         }
     }
 
-    private static String text(byte[] bytes) {
-        return new String(bytes, StandardCharsets.ISO_8859_1);
+    /** The PEM text of a key file, which may be DER, or a text that an editor has saved. */
+    public static String pem(byte[] file) {
+        return file.length > 0 && file[0] == DER_SEQUENCE ? pemOf(file) : KeyFileText.decode(file);
     }
 
     private static String pemOf(byte[] der) {

@@ -13,6 +13,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.index.TableSpansFile;
 import io.blockdb.db.rules.SystemTableHistory;
+import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.db.signing.LocalAnchor;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.UncachedFile;
@@ -26,8 +27,8 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.SigningKey;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -220,7 +221,7 @@ final class FilesAudit {
         SigningKey key = null;
         String problem = "";
         try {
-            key = SigningKey.parsePem(new String(bytes, 0, length, StandardCharsets.ISO_8859_1));
+            key = SigningKey.parsePem(KeyFiles.pem(Arrays.copyOf(bytes, Math.max(0, length))));
         } catch (MalformedException e) {
             problem = String.valueOf(e.getMessage());
         }

@@ -8,7 +8,11 @@ import org.junit.jupiter.api.Test;
 class ApiTest {
     @Test
     void offersWhatTheListsSay() throws Exception {
-        ApiCheck.check(
-                List.of("io.blockdb.access", "io.blockdb.base", "io.blockdb.proof", "io.blockdb.proof.evidence"));
+        ApiCheck.check(List.of(
+                "io.blockdb.access",
+                "io.blockdb.base",
+                "io.blockdb.proof",
+                "io.blockdb.proof.evidence",
+                "io.blockdb.proof.keys"));
     }
 }

@@ -10,6 +10,6 @@ class ArchitectureTest extends ModuleRules {
         super(
                 Map.of("base", List.of(), "proof", List.of("base"), "access", List.of("base")),
                 Map.of("proof", List.of("javax.security.auth.x500..")),
-                List.of("proof.evidence"));
+                List.of("proof.evidence", "proof.keys"));
     }
 }

@@ -281,7 +281,9 @@ final class CheckProofsTest {
         cli.run("check-receipt", file("b", good), "--key", stranger)
                 .failed(
                         ExitCode.NO,
-                        "✗ The receipt is not valid\n  checkpoint: 0 of the given signers have signed it, 1 are needed");
+                        "✗ The receipt is not valid\n  checkpoint: 0 of the given signers have signed it, 1 are needed"
+                                + ". Signed by another key, " + VKEY.split("\\+")[1]
+                                + ". That is a rotation or a forgery: ask the owner");
         cli.run("check-receipt", file("c", "{}"), "--key", VKEY)
                 .failed(
                         ExitCode.COULD_NOT,

@@ -32,6 +32,7 @@ class ArchitectureTest {
                 "io.blockdb.client..",
                 "io.blockdb.proof",
                 "io.blockdb.proof.evidence",
+                "io.blockdb.proof.keys",
                 "io.blockdb.base",
                 "io.blockdb.access",
                 "io.blockdb.service",

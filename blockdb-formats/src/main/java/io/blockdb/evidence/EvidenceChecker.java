@@ -27,7 +27,11 @@ public final class EvidenceChecker {
      */
     public static Evidence check(String data, List<Signer> signers, int threshold)
             throws MalformedException, ProofException {
-        Keyring keyring = new Keyring(signers, threshold);
+        return check(data, new Keyring(signers, threshold));
+    }
+
+    /** Like {@link #check(String, List, int)}, also for the keys of a key list. */
+    public static Evidence check(String data, Keyring keyring) throws MalformedException, ProofException {
         // Otherwise whoever has the key could seal markup that leaves the data block.
         require(
                 data.chars().allMatch(c -> c == '\n' || (c >= ' ' && c <= '~' && c != '<')),
@@ -35,7 +39,7 @@ public final class EvidenceChecker {
         List<Evidence.Part> parts = new ArrayList<>();
         try {
             for (Iterator<String> lines = data.lines().iterator(); lines.hasNext(); ) {
-                parts.add(new EvidencePartChecker(lines, signers, keyring).check());
+                parts.add(new EvidencePartChecker(lines, keyring).check());
             }
         } catch (MalformedException e) {
             throw tooNewOrInvalid(e);

@@ -19,7 +19,6 @@ import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.proof.Signer;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateSearch;
@@ -42,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class EvidencePartChecker {
     private final Iterator<String> lines;
-    private final List<Signer> signers;
     private final Keyring keyring;
     private final MessageDigest digest = EvidenceLineBuffer.sha256();
     private final Evidence.Beginning beginning;
@@ -52,9 +50,8 @@ final class EvidencePartChecker {
     /** The line that is not taken yet; empty at the end. */
     private String line;
 
-    EvidencePartChecker(Iterator<String> lines, List<Signer> signers, Keyring keyring) throws MalformedException {
+    EvidencePartChecker(Iterator<String> lines, Keyring keyring) throws MalformedException {
         this.lines = lines;
-        this.signers = signers;
         this.keyring = keyring;
         this.line = lines.next();
         this.beginning = beginning(take());
@@ -261,15 +258,14 @@ final class EvidencePartChecker {
         require(
                 seal.isSealOf(head, Hash.of(digest.digest())),
                 "the data is not what was sealed: something was changed, added or removed");
-        for (Signer signer : signers) {
-            for (VerifierKey key : signer.keys()) {
-                if (key.origin().equals(head.origin()) && seal.isSignedBy(key)) {
-                    return key;
-                }
-            }
+        CheckpointVerifier member = keyring.of(head.origin().ledgerId()).ofAnySigner();
+        try {
+            member.verify(seal);
+        } catch (ProofException e) {
+            throw new ProofException(
+                    e.step(),
+                    "none of the keys has signed the seal. In a cluster, give the keys of all members. " + e.reason());
         }
-        throw new ProofException(
-                ProofException.Step.CHECKPOINT,
-                "none of the keys has signed the seal. In a cluster, give the keys of all members");
+        return member.signersOf(seal).get(0);
     }
 }

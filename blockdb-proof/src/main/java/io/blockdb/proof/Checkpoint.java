@@ -231,6 +231,11 @@ public final class Checkpoint {
         return signed;
     }
 
+    /** Whether the text says more than origin, size and root. */
+    boolean hasExtensionLines() {
+        return !parsed.text().equals(text(origin, treeSize(), root()));
+    }
+
     /** Whether at least one signature line of the key is valid, even if others are not. */
     boolean hasSignatureOf(VerifierKey key) {
         return parsed.signatures().stream()

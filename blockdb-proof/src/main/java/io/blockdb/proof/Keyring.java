@@ -2,6 +2,8 @@ package io.blockdb.proof;
 
 import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
+import io.blockdb.proof.CheckpointVerifier.RetiredKeyPolicy;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,6 +18,10 @@ public final class Keyring {
     private final Map<LedgerId, CheckpointVerifier> verifiers = new LinkedHashMap<>();
     private final List<Signer> signers;
     private final int threshold;
+    private final Map<VerifierKey, KeyEnd> ends;
+
+    /** Whether the keys come from a key list, which names all ledgers of its database. */
+    private final boolean listed;
 
     /**
      * Creates the verifiers of all ledgers that the keys name.
@@ -25,18 +31,62 @@ public final class Keyring {
      * @throws IllegalArgumentException if {@link CheckpointVerifier} does not accept the signers of a ledger
      */
     public Keyring(List<Signer> signers, int threshold) {
+        this(signers, threshold, Map.of(), false);
+    }
+
+    /**
+     * The keyring of a key list.
+     *
+     * @hidden
+     */
+    @Internal
+    public static Keyring ofList(List<Signer> signers, int threshold, Map<VerifierKey, KeyEnd> ends) {
+        return new Keyring(signers, threshold, Map.copyOf(ends), true);
+    }
+
+    private Keyring(List<Signer> signers, int threshold, Map<VerifierKey, KeyEnd> ends, boolean listed) {
         if (signers.isEmpty()
                 || signers.stream().anyMatch(signer -> signer.keys().isEmpty())) {
             throw new IllegalArgumentException("there is no signer, or a signer has no verifier key");
         }
         this.signers = List.copyOf(signers);
         this.threshold = threshold;
+        this.ends = ends;
+        this.listed = listed;
         for (Signer signer : signers) {
             for (VerifierKey key : signer.keys()) {
                 verifiers.computeIfAbsent(
-                        key.origin().ledgerId(), ledger -> new CheckpointVerifier(signersOf(ledger), threshold));
+                        key.origin().ledgerId(), ledger -> new CheckpointVerifier(signersOf(ledger), threshold, ends));
             }
         }
+    }
+
+    private Keyring(Keyring base, RetiredKeyPolicy policy) {
+        this.signers = base.signers;
+        this.threshold = base.threshold;
+        this.ends = base.ends;
+        this.listed = base.listed;
+        base.verifiers.forEach((ledger, verifier) -> verifiers.put(ledger, verifier.forThePast(policy)));
+    }
+
+    /** The same keys for evidence about the past, as {@link CheckpointVerifier#forThePast} checks it. */
+    public Keyring forThePast(RetiredKeyPolicy policy) {
+        return new Keyring(this, policy);
+    }
+
+    /**
+     * The signers of a ledger, each with its keys that no list has ended. A signer without such a key is left out.
+     *
+     * @hidden
+     */
+    @Internal
+    public List<Signer> currentSigners(LedgerId ledger) {
+        return signersOf(ledger).stream()
+                .map(signer -> new Signer(signer.keys().stream()
+                        .filter(key -> !ends.containsKey(key))
+                        .toList()))
+                .filter(signer -> !signer.keys().isEmpty())
+                .toList();
     }
 
     private List<Signer> signersOf(LedgerId ledger) {
@@ -66,12 +116,12 @@ public final class Keyring {
 
     /**
      * Adds the first key of each shard that has no key here. Adds none if the threshold is above 1, because one key
-     * cannot reach it.
+     * cannot reach it. Adds none to a key list either, because that key may be retired.
      *
      * @param proved a layout whose receipt the caller has checked
      */
     public Keyring following(ShardLayout proved) {
-        if (threshold > 1) {
+        if (threshold > 1 || listed) {
             return this;
         }
         List<Signer> all = new ArrayList<>(signers);
@@ -97,6 +147,11 @@ public final class Keyring {
                             + ": give a key of that ledger");
         }
         return verifier;
+    }
+
+    /** The verifier of the first ledger. */
+    CheckpointVerifier first() {
+        return verifiers.values().iterator().next();
     }
 
     /** As {@link #of(LedgerId)}, for the ledger that the checkpoint of a receipt names. */

@@ -45,7 +45,10 @@ public final class ProofExportChecker {
     private static final int PAGE = 4096;
     private static final int SEQUENCES_SHOWN = 10;
 
-    private final CheckpointVerifier trusted;
+    /** The keys of several ledgers, of which the first line chooses one; null if they are of one ledger. */
+    private final @Nullable Keyring keyring;
+
+    private CheckpointVerifier trusted;
     private final MerkleTree tree = new MerkleTree();
     private final Set<String> keysOfLedger = new HashSet<>();
 
@@ -69,7 +72,14 @@ public final class ProofExportChecker {
 
     /** @param trusted the signers whose signatures of the checkpoint count */
     public ProofExportChecker(CheckpointVerifier trusted) {
+        this.keyring = null;
         this.trusted = trusted;
+    }
+
+    /** @param keyring the signers of the export's ledger, and perhaps of the other shards */
+    public ProofExportChecker(Keyring keyring) {
+        this.keyring = keyring;
+        this.trusted = keyring.first();
     }
 
     /**
@@ -178,6 +188,9 @@ public final class ProofExportChecker {
         field(in, false, "entries");
         entriesStated = in.number();
         end(in);
+        if (keyring != null && keyring.ledgers().contains(stated.ledgerId())) {
+            trusted = keyring.of(stated.ledgerId());
+        }
         if (!stated.equals(trusted.origin())) {
             throw refuse(
                     ProofException.Step.CHECKPOINT,

@@ -12,6 +12,7 @@ import io.blockdb.cli.audit.AuditSource.TimeGap;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ProofException;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
@@ -77,7 +78,8 @@ final class AnchorAudit {
 
     AnchorAudit(AuditedLedger ledger, CheckpointVerifier trusted, AuditRules rules, Instant now, ErrorOutput messages) {
         this.ledger = ledger;
-        this.trusted = trusted;
+        // The audit compares the ledger with each checkpoint and with each end of a key. That links the two.
+        this.trusted = trusted.forThePast((checkpoint, end) -> true);
         this.rules = rules;
         this.now = now;
         this.messages = messages;
@@ -207,7 +209,8 @@ final class AnchorAudit {
             return;
         }
         if (untrusted != null) {
-            warn(where + " does not count: " + untrusted + ". After a rotation, add the new key to --key");
+            warn(where + " does not count: " + untrusted
+                    + ". After a rotation, give the output of 'key list' as --key");
             return;
         }
         AuditSource source = source(kind);
@@ -393,6 +396,11 @@ final class AnchorAudit {
 
     /** Judges what the evidence covers, and its times. Call it once, when all evidence is added. */
     void judge() {
+        try {
+            judgeEnds();
+        } catch (IOException e) {
+            unchecked("the roots of the key list", e);
+        }
         for (AuditSource source : sources.values()) {
             if (conflict == null) {
                 judgeCover(source);
@@ -411,6 +419,19 @@ final class AnchorAudit {
             note("Not checked: the times of the blocks, because a kept checkpoint has none");
         } else if (blocksAtStart > 0) {
             withTimes(this::judgeNewestBlock);
+        }
+    }
+
+    private void judgeEnds() throws IOException {
+        for (KeyEnd end : trusted.ends()) {
+            if (end.size() > blocks || !ledger.continues(end.size(), end.root())) {
+                report(
+                        Verdict.CHANGED,
+                        "The history was changed, or this is an older copy: the key list ends a key at "
+                                + CountFormat.format(end.size(), "block") + ", and the ledger has "
+                                + (end.size() > blocks ? "only " + CountFormat.format(blocks) : "others"));
+                return;
+            }
         }
     }
 

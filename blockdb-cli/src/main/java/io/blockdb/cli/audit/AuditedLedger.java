@@ -36,7 +36,12 @@ interface AuditedLedger {
     Checkpoint refresh() throws IOException;
 
     /** Whether the first blocks have the root of a checkpoint. The ledger must have that many. */
-    boolean continues(Checkpoint checkpoint) throws IOException;
+    default boolean continues(Checkpoint checkpoint) throws IOException {
+        return continues(checkpoint.treeSize(), checkpoint.root());
+    }
+
+    /** Whether the first blocks have a root. The ledger must have that many. */
+    boolean continues(long size, Hash root) throws IOException;
 
     /** The time of a block that the ledger has. */
     BlockTime timeOf(long height) throws IOException;
@@ -75,7 +80,7 @@ interface AuditedLedger {
         }
 
         @Override
-        public boolean continues(Checkpoint checkpoint) throws IOException {
+        public boolean continues(long size, Hash root) throws IOException {
             throw reason;
         }
 
@@ -118,8 +123,8 @@ interface AuditedLedger {
         }
 
         @Override
-        public boolean continues(Checkpoint checkpoint) throws IOException {
-            return db.engine().rootAt(checkpoint.treeSize()).equals(checkpoint.root());
+        public boolean continues(long size, Hash root) throws IOException {
+            return db.engine().rootAt(size).equals(root);
         }
 
         @Override
@@ -228,8 +233,7 @@ interface AuditedLedger {
         }
 
         @Override
-        public boolean continues(Checkpoint checkpoint) throws IOException {
-            long from = checkpoint.treeSize();
+        public boolean continues(long from, Hash root) throws IOException {
             long to = head.treeSize();
             // The sizes in the answer are the server's word.
             List<Hash> path = from == to || from == 0
@@ -237,7 +241,7 @@ interface AuditedLedger {
                     : limited(() -> send(server, proofs.consistency(from, to)))
                             .proof()
                             .path();
-            return new ConsistencyProof(from, to, path).proves(checkpoint.root(), head.root());
+            return new ConsistencyProof(from, to, path).proves(root, head.root());
         }
 
         /** A receipt has the header and its path. The list of blocks only says which receipt to ask for. */

@@ -42,7 +42,7 @@ final class BundleReport {
         out.line("  Not proved: the values themselves. The bundle has their digests, which --output json shows.");
     }
 
-    static String json(ProvedTransaction proved) {
+    static String json(ProvedTransaction proved, List<String> unproved) {
         ProvedEntry commit = proved.parts().get(0).outcome();
         byte[] written = JsonTree.write(json -> {
             json.writeBooleanField("valid", true);
@@ -56,6 +56,10 @@ final class BundleReport {
                 }
             }
             json.writeEndArray();
+            if (!unproved.isEmpty()) {
+                json.writeFieldName("unproved");
+                json.writeArray(unproved.toArray(String[]::new), 0, unproved.size());
+            }
         });
         return new String(written, UTF_8);
     }

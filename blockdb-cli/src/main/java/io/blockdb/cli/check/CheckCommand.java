@@ -10,10 +10,12 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Demands;
 import io.blockdb.proof.Endorsement;
+import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.ProofException;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,6 +41,9 @@ import picocli.CommandLine.Parameters;
             "  consistency proof  --checkpoint, or OLDER",
             "  proof of state     the question: --table with --get, --history, --prefix, or --from and --to; --at, --at-least",
             "  export             no further options",
+            "",
+            "With the output of 'key list' as --key, a retired key counts only up to its end. What it has signed is",
+            "fully proved only with --consistency, which then applies to every file.",
             "",
             "--table alone asks for all of its keys. Without a question, it prints one that the proof of state",
             "answers. A proof does not contain an absent key or the bounds of a range, so you must name those.",
@@ -89,8 +94,9 @@ public final class CheckCommand extends RecordsCommand {
     @Option(
             names = "--consistency",
             paramLabel = "FILE",
-            description = "The output of 'prove-consistency' that links --checkpoint to the receipt or evidence file.")
-    private @Nullable String consistency;
+            description = "The output of 'prove-consistency' that links the file to --checkpoint, or to the end of a"
+                    + " retired key. Can be given several times.")
+    private List<String> consistency = List.of();
 
     @Override
     public Integer call() throws IOException {
@@ -98,25 +104,42 @@ public final class CheckCommand extends RecordsCommand {
         try (ProofInput input = new ProofInput(session(), file)) {
             ProofKind kind = ProofKind.of(input);
             refuseOtherOptions(kind, input.name());
+            List<GrowthProof> proofs = proofs();
             return switch (kind) {
                 case RECEIPT, BUNDLE ->
-                    delegate(new CheckReceiptCommand(file, keys, demanded, value, document.read(), kept()))
-                            .check(input);
+                    delegate(new CheckReceiptCommand(file, keys, demanded, value, document.read(), kept(proofs)))
+                            .check(input, proofs);
                 case EVIDENCE ->
-                    delegate(new CheckEvidenceCommand(file, keys, demanded, kept()))
-                            .check(input);
-                case EXPORT -> delegate(new CheckExportCommand(file, keys)).check(input);
+                    delegate(new CheckEvidenceCommand(file, keys, demanded, kept(proofs)))
+                            .check(input, proofs);
+                case EXPORT -> delegate(new CheckExportCommand(file, keys)).check(input, proofs);
                 case STATE ->
                     delegate(new CheckStateCommand(file, keys, table, asked))
-                            .check(input, !table.given() && !asked.namesKeys());
-                case CONSISTENCY -> checkConsistency(file, input);
-                case CHECKPOINT -> checkCheckpoint(input.checkpoint());
+                            .check(input, proofs, !table.given() && !asked.namesKeys());
+                case CONSISTENCY -> checkConsistency(file, input, proofs);
+                case CHECKPOINT -> checkCheckpoint(input.checkpoint(), proofs);
             };
         }
     }
 
-    private @Nullable KeptCheckpoint kept() throws IOException {
-        return KeptCheckpoint.read(session(), checkpoint, consistency);
+    private List<GrowthProof> proofs() throws IOException {
+        if (!consistency.isEmpty() && checkpoint == null && !keys.isList()) {
+            throw new UsageException(
+                    "--consistency needs --checkpoint, the checkpoint that you kept, or a key list as --key");
+        }
+        List<GrowthProof> proofs = new ArrayList<>();
+        for (String name : consistency) {
+            try (ProofInput input = new ProofInput(session(), name)) {
+                proofs.addAll(CheckConsistencyCommand.parseAll(input));
+            }
+        }
+        return proofs;
+    }
+
+    private @Nullable KeptCheckpoint kept(List<GrowthProof> proofs) throws IOException {
+        return checkpoint == null
+                ? null
+                : new KeptCheckpoint(checkpoint, ProofFile.checkpoint(session(), checkpoint), proofs);
     }
 
     private void refuseOtherOptions(ProofKind kind, String name) {
@@ -124,14 +147,15 @@ public final class CheckCommand extends RecordsCommand {
             throw new UsageException(name + " is " + kind + ": check one file at a time");
         }
         for (OptionSpec option : spec().commandLine().getParseResult().matchedOptions()) {
-            if (kind.refuses(option.longestName())) {
+            boolean endsKey = option.longestName().equals("--consistency") && keys.isList();
+            if (kind.refuses(option.longestName()) && !endsKey) {
                 throw new UsageException(option.longestName() + " does not apply to " + name + ", which is " + kind
                         + ". Nothing was checked; see 'blockdb-cli check --help'");
             }
         }
     }
 
-    private int checkConsistency(String file, ProofInput input) throws IOException {
+    private int checkConsistency(String file, ProofInput input, List<GrowthProof> proofs) throws IOException {
         String older = files.size() > 1 ? files.get(0) : checkpoint;
         if (older == null) {
             ConsistencyProof claim = CheckConsistencyCommand.parse(input).proof();
@@ -141,18 +165,20 @@ public final class CheckCommand extends RecordsCommand {
                     + ". Nothing was checked: name the older checkpoint with --checkpoint");
         }
         return delegate(new CheckConsistencyCommand(older, file, files.size() > 1 ? checkpoint : null, keys))
-                .check(input);
+                .check(input, proofs);
     }
 
-    private int checkCheckpoint(Checkpoint signed) throws IOException {
+    private int checkCheckpoint(Checkpoint signed, List<GrowthProof> proofs) throws IOException {
         OutputFormat format = format(SENTENCE, OutputFormat.TABLE);
         Demands demands = demanded.demands(session());
+        RetiredKeys retired = new RetiredKeys(session(), keys, proofs);
         Endorsement endorsement;
         try {
-            keys.keyring(messages()).of(signed.origin().ledgerId()).verify(signed);
+            retired.keyring().of(signed.origin().ledgerId()).verify(signed);
             endorsement = demands.verify(signed);
+            retired.noteOlderKeys(List.of(signed));
         } catch (ProofException e) {
-            return ProofFile.invalid(session(), "checkpoint", e, format);
+            return ProofFile.invalid(session(), "checkpoint", retired.explained(e), format);
         }
         if (format == OutputFormat.JSON) {
             List<Column> columns =
@@ -161,8 +187,9 @@ public final class CheckCommand extends RecordsCommand {
                 rows.add(true, signed.origin().toString(), signed.treeSize());
             }
         } else {
-            out().line(session().style().good("✓") + " The checkpoint is valid: it signs a ledger of "
-                    + CountFormat.format(signed.treeSize(), "block"));
+            out().line(retired.verdict(
+                    session().style(),
+                    "The checkpoint is valid: it signs a ledger of " + CountFormat.format(signed.treeSize(), "block")));
             out().line("  Ledger:    " + signed.origin());
             EndorsementPolicyOptions.text(endorsement, out());
             out().line("  Not proved: what these blocks contain, and that they continue an older checkpoint.");

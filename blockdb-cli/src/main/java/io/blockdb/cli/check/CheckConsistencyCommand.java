@@ -1,5 +1,7 @@
 package io.blockdb.cli.check;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
@@ -8,7 +10,6 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.GrowthProof;
-import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.VerifierKey;
@@ -16,7 +17,9 @@ import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,6 +48,8 @@ public final class CheckConsistencyCommand extends SentenceCommand {
             Column.text("origin", ""),
             Column.text("reason", ""));
 
+    private static final Pattern BETWEEN_PROOFS = Pattern.compile("(?<=\\]\\})(?=\\{\"old_size\")");
+
     @Parameters(index = "0", paramLabel = "OLDER", description = "The older checkpoint, which you kept.")
     private String older;
 
@@ -72,13 +77,13 @@ public final class CheckConsistencyCommand extends SentenceCommand {
     @Override
     public Integer call() throws IOException {
         try (ProofInput input = new ProofInput(session(), proofFile)) {
-            return check(input);
+            return check(input, List.of());
         }
     }
 
-    int check(ProofInput input) throws IOException {
+    int check(ProofInput input, List<GrowthProof> proofs) throws IOException {
         OutputFormat format = format();
-        Keyring keyring = keys.keyring(messages());
+        RetiredKeys retired = new RetiredKeys(session(), keys, proofs);
         Checkpoint old = ProofFile.checkpoint(session(), older);
         GrowthProof proof = parse(input);
         Checkpoint newer;
@@ -93,16 +98,18 @@ public final class CheckConsistencyCommand extends SentenceCommand {
                         ProofException.Step.CONSISTENCY,
                         "the checkpoints belong to two ledgers, '" + old.origin() + "' and '" + newer.origin() + "'");
             }
-            CheckpointVerifier trusted = keyring.of(old.origin().ledgerId());
+            CheckpointVerifier trusted = retired.keyring().of(old.origin().ledgerId());
             if (old.treeSize() == newer.treeSize() && !old.root().equals(newer.root())) {
                 throw new ProofException(ProofException.Step.CONSISTENCY, evidence(trusted, old, newer));
             }
-            trusted.verify(old);
+            // The newer checkpoint vouches for the older one, whoever has signed that.
+            trusted.withoutEnds().verify(old);
             trusted.verify(newer);
             proof.verify(old, newer);
-            return print(old, newer, format);
+            retired.noteOlderKeys(List.of(newer));
+            return print(old, newer, retired, format);
         } catch (ProofException e) {
-            return refuse(e, format);
+            return refuse(retired.explained(e), format);
         }
     }
 
@@ -112,6 +119,19 @@ public final class CheckConsistencyCommand extends SentenceCommand {
         } catch (MalformedException e) {
             throw ProofFile.unreadable(input.name(), "a consistency proof", e);
         }
+    }
+
+    /** The proofs of a file that has one, or one for each checkpoint that a retired key has signed. */
+    static List<GrowthProof> parseAll(ProofInput input) throws IOException {
+        List<GrowthProof> proofs = new ArrayList<>();
+        try {
+            for (String json : BETWEEN_PROOFS.split(new String(input.json(), UTF_8), -1)) {
+                proofs.add(GrowthProof.parse(json.getBytes(UTF_8)));
+            }
+        } catch (MalformedException e) {
+            throw ProofFile.unreadable(input.name(), "a consistency proof", e);
+        }
+        return proofs;
     }
 
     private Checkpoint newer(GrowthProof proof) throws IOException, MalformedException {
@@ -137,15 +157,17 @@ public final class CheckConsistencyCommand extends SentenceCommand {
                         + ". Keep both checkpoints";
     }
 
-    private int print(Checkpoint old, Checkpoint newer, OutputFormat format) throws IOException {
+    private int print(Checkpoint old, Checkpoint newer, RetiredKeys retired, OutputFormat format) throws IOException {
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
                 rows.add(true, old.treeSize(), newer.treeSize(), old.origin().toString(), null);
             }
         } else {
-            out().line(session().style().good("✓") + " The ledger of " + CountFormat.format(newer.treeSize(), "block")
-                    + " grew out of the one of " + CountFormat.format(old.treeSize(), "block")
-                    + ": no earlier block was changed");
+            out().line(retired.verdict(
+                    session().style(),
+                    "The ledger of " + CountFormat.format(newer.treeSize(), "block")
+                            + " grew out of the one of " + CountFormat.format(old.treeSize(), "block")
+                            + ": no earlier block was changed"));
             out().line("  Not proved: what the blocks contain, and that others were shown the same ledger.");
         }
         return ExitCode.DONE;

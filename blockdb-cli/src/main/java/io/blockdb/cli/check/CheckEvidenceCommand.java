@@ -10,7 +10,7 @@ import io.blockdb.evidence.EvidencePage;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Demands;
 import io.blockdb.proof.Endorsement;
-import io.blockdb.proof.Keyring;
+import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.text.Text;
@@ -67,13 +67,13 @@ public final class CheckEvidenceCommand extends RecordsCommand {
     @Override
     public Integer call() throws IOException {
         try (ProofInput input = new ProofInput(session(), file)) {
-            return check(input);
+            return check(input, List.of());
         }
     }
 
-    int check(ProofInput input) throws IOException {
+    int check(ProofInput input, List<GrowthProof> proofs) throws IOException {
         OutputFormat format = format();
-        TrustedKeys.Signers trusted = keys.signers(messages());
+        RetiredKeys retired = new RetiredKeys(session(), keys, proofs);
         Demands demands = demanded.demands(session());
         EvidencePage.ParsedPage opened;
         Evidence evidence;
@@ -81,7 +81,7 @@ public final class CheckEvidenceCommand extends RecordsCommand {
         List<Endorsement> endorsements = new ArrayList<>();
         try {
             opened = input.evidence();
-            evidence = EvidenceChecker.check(opened.data(), trusted.all(), trusted.threshold());
+            evidence = EvidenceChecker.check(opened.data(), retired.keyring());
             for (Evidence.Part part :
                     demands.witnessed() || demands.stamped() ? evidence.parts() : List.<Evidence.Part>of()) {
                 endorsements.add(endorsement(part, demands));
@@ -89,16 +89,17 @@ public final class CheckEvidenceCommand extends RecordsCommand {
             history = kept == null
                     ? List.of(
                             "Not proved: that the past was not rewritten. For that, give 'check' a --checkpoint that you kept.")
-                    : kept.compare(file, heads(evidence), new Keyring(trusted.all(), trusted.threshold()));
+                    : kept.compare(file, heads(evidence), retired.keyring());
+            retired.noteOlderKeys(heads(evidence));
         } catch (MalformedException e) {
             throw ProofFile.unreadable(file, "an evidence file", e);
         } catch (ProofException e) {
             messages().line(messages().style().bad("✗") + " The evidence file is not valid");
-            messages().line("  " + Text.printable(e.reason()));
+            messages().line("  " + Text.printable(retired.explained(e).reason()));
             return ExitCode.NO;
         }
         EvidenceRows rows = new EvidenceRows(evidence);
-        out().unproved(rows.unproved());
+        rows.unproved().forEach(out()::alsoUnproved);
         if (!evidence.revisions().isEmpty() || format != OutputFormat.TABLE) {
             try (Rows table = Rows.of(format, session(), EvidenceRows.COLUMNS)) {
                 rows.addTo(table);
@@ -122,9 +123,11 @@ public final class CheckEvidenceCommand extends RecordsCommand {
             lines.add("Not proved: the names of the authors. Their ids are verified, and --output csv has them.");
         }
         lines.add("Not proved: what was written after the file was made.");
-        boolean whole = rows.unproved().isEmpty();
-        String verdict = "The evidence is valid" + rows.exception() + ": " + rows.contents() + "\n  "
-                + String.join("\n  ", lines);
+        boolean whole = out().unproved().isEmpty();
+        String verdict =
+                (retired.areProved() ? "The evidence is valid" : retired.doubt() + "\n  The file agrees with it")
+                        + rows.exception() + ": " + rows.contents() + "\n  "
+                        + String.join("\n  ", lines);
         if (format == OutputFormat.TABLE) {
             out().line((whole ? session().style().good("✓") + " " : "") + verdict);
             out().flush();

@@ -7,6 +7,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProofExportChecker;
@@ -76,13 +77,14 @@ public final class CheckExportCommand extends SentenceCommand {
     @Override
     public Integer call() throws IOException {
         try (ProofInput input = new ProofInput(session(), file)) {
-            return check(input);
+            return check(input, List.of());
         }
     }
 
-    int check(ProofInput input) throws IOException {
+    int check(ProofInput input, List<GrowthProof> proofs) throws IOException {
         OutputFormat format = format();
-        ProofExportChecker checker = new ProofExportChecker(keys.verifier(messages()));
+        RetiredKeys retired = new RetiredKeys(session(), keys, proofs);
+        ProofExportChecker checker = new ProofExportChecker(retired.keyring());
         try {
             ProofExportChecker.Result result;
             try (ProgressBar bar = new ProgressBar(session(), "Checking");
@@ -91,13 +93,14 @@ public final class CheckExportCommand extends SentenceCommand {
             } catch (EOFException | ZipException e) {
                 throw unreadable(new IOException("the compressed file is damaged or cut: " + ErrorReport.text(e), e));
             }
-            print(result, format);
+            print(result, retired, format);
+            retired.noteOlderKeys(List.of(result.checkpoint()));
             return ExitCode.DONE;
         } catch (ProofException e) {
             if (e.getCause() instanceof MalformedException) {
                 throw unreadable(new IOException(e.reason(), e));
             }
-            return ProofFile.invalid(session(), "export", e, format);
+            return ProofFile.invalid(session(), "export", retired.explained(e), format);
         }
     }
 
@@ -105,7 +108,8 @@ public final class CheckExportCommand extends SentenceCommand {
         return ProofFile.unreadable(file, "a proof export", problem);
     }
 
-    private static BufferedReader open(BufferedInputStream in) throws IOException {
+    /** The text of an export, which may be compressed. */
+    static BufferedReader open(BufferedInputStream in) throws IOException {
         boolean compressed = Arrays.equals(ProofInput.peek(in, 2), GZIP_MAGIC);
         return ProofInput.reader(
                 compressed ? new BufferedInputStream(new GZIPInputStream(in, BUFFER_SIZE), BUFFER_SIZE) : in);
@@ -147,7 +151,7 @@ public final class CheckExportCommand extends SentenceCommand {
         return line.isEmpty() ? null : line.toString();
     }
 
-    private void print(ProofExportChecker.Result result, OutputFormat format) throws IOException {
+    private void print(ProofExportChecker.Result result, RetiredKeys retired, OutputFormat format) throws IOException {
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
                 rows.add(
@@ -162,7 +166,7 @@ public final class CheckExportCommand extends SentenceCommand {
             }
             return;
         }
-        out().line(session().style().good("✓") + " The export is valid: it is the whole ledger, unchanged");
+        out().line(retired.verdict(session().style(), "The export is valid: it is the whole ledger, unchanged"));
         out().line("  Ledger:   " + result.checkpoint().origin());
         out().line("  Blocks:   " + CountFormat.format(result.blocks()));
         out().line("  Entries:  %s: %s verified, %s, %s"

@@ -16,6 +16,7 @@ import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Demands;
 import io.blockdb.proof.Endorsement;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
@@ -127,19 +128,20 @@ public final class CheckReceiptCommand extends SentenceCommand {
     @Override
     public Integer call() throws IOException {
         try (ProofInput input = new ProofInput(session(), file)) {
-            return check(input);
+            return check(input, List.of());
         }
     }
 
-    int check(ProofInput input) throws IOException {
+    int check(ProofInput input, List<GrowthProof> proofs) throws IOException {
         OutputFormat format = format();
-        Keyring keyring = keys.keyring(messages());
+        RetiredKeys retired = new RetiredKeys(session(), keys, proofs);
+        Keyring keyring = retired.keyring();
         Demands demands = demanded.demands(session());
         byte[] json = input.json();
         byte[] value = valueFile == null ? null : ProofFile.read(session(), valueFile);
         try {
             if (Bundle.isBundle(json)) {
-                return checkBundle(Bundle.parse(json), keyring, demands, format);
+                return checkBundle(Bundle.parse(json), retired, demands, format);
             }
             Receipt receipt = Receipt.parse(json);
             Checkpoint signed = Checkpoint.parse(receipt.checkpoint());
@@ -152,17 +154,14 @@ public final class CheckReceiptCommand extends SentenceCommand {
             compareFile(proved);
             Endorsement endorsement = demands.verify(proved.checkpoint());
             List<String> history = kept == null ? List.of() : kept.compare(file, List.of(proved.checkpoint()), keyring);
-            print(
-                    proved,
-                    endorsement,
-                    history,
-                    format,
-                    remembered == null ? null : compare(remembered, proved.checkpoint(), trusted));
+            String note = remembered == null ? null : compare(remembered, proved.checkpoint(), trusted);
+            print(proved, retired, endorsement, history, format, note);
+            retired.noteOlderKeys(List.of(proved.checkpoint()));
             return ExitCode.DONE;
         } catch (MalformedException e) {
             throw ProofFile.unreadable(file, "a receipt", e);
         } catch (ProofException e) {
-            return ProofFile.invalid(session(), "receipt", e, format);
+            return ProofFile.invalid(session(), "receipt", retired.explained(e), format);
         }
     }
 
@@ -176,7 +175,7 @@ public final class CheckReceiptCommand extends SentenceCommand {
         }
     }
 
-    private int checkBundle(Bundle bundle, Keyring keyring, Demands demands, OutputFormat format)
+    private int checkBundle(Bundle bundle, RetiredKeys retired, Demands demands, OutputFormat format)
             throws IOException, MalformedException, ProofException {
         if (valueFile != null || digest != null || checkpointFile != null || kept != null) {
             throw new UsageException("--value and --checkpoint are for the receipt of one entry, and " + file
@@ -185,17 +184,20 @@ public final class CheckReceiptCommand extends SentenceCommand {
         for (Bundle.Part part : bundle.parts()) {
             Checkpoint unused = Checkpoint.parse(part.outcome().checkpoint()); // unreadable is not invalid
         }
-        ProvedTransaction proved = BundleVerifier.verify(bundle, keyring);
+        ProvedTransaction proved = BundleVerifier.verify(bundle, retired.keyring());
         List<Endorsement> endorsements = new ArrayList<>();
         for (ProvedTransaction.Part part : proved.parts()) {
             endorsements.add(demands.verify(part.outcome().checkpoint()));
         }
         if (format == OutputFormat.JSON) {
-            out().line(BundleReport.json(proved));
+            out().line(BundleReport.json(proved, out().unproved()));
         } else {
-            out().line(session().style().good("✓") + " The receipt is valid: all of this transaction has happened");
+            out().line(retired.verdict(
+                    session().style(), "The receipt is valid: all of this transaction has happened"));
             BundleReport.text(proved, endorsements, out());
         }
+        retired.noteOlderKeys(
+                proved.parts().stream().map(part -> part.outcome().checkpoint()).toList());
         return ExitCode.DONE;
     }
 
@@ -257,6 +259,7 @@ public final class CheckReceiptCommand extends SentenceCommand {
 
     private void print(
             ProvedEntry proved,
+            RetiredKeys retired,
             Endorsement endorsement,
             List<String> history,
             OutputFormat format,
@@ -282,6 +285,7 @@ public final class CheckReceiptCommand extends SentenceCommand {
                         value);
             }
         } else {
+            out().line(retired.verdict(session().style(), "The receipt is valid: this entry is in the ledger"));
             text(proved, endorsement, history, value);
         }
         if (note != null) {
@@ -291,7 +295,6 @@ public final class CheckReceiptCommand extends SentenceCommand {
 
     private void text(ProvedEntry proved, Endorsement endorsement, List<String> history, byte @Nullable [] value)
             throws IOException {
-        out().line(session().style().good("✓") + " The receipt is valid: this entry is in the ledger");
         fact("Kind", proved.deletion() ? "deletion" : "put");
         fact("Table", Text.printable(proved.table().toString()));
         fact("Key", exactly(proved.key()));

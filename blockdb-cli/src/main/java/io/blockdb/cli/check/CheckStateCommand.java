@@ -10,6 +10,7 @@ import io.blockdb.client.trust.LateRows;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
@@ -82,15 +83,16 @@ public final class CheckStateCommand extends RecordsCommand {
     @Override
     public Integer call() throws IOException {
         try (ProofInput input = new ProofInput(session(), file)) {
-            return check(input, false);
+            return check(input, List.of(), false);
         }
     }
 
     /** @param infer whether the question comes from the file instead of the options */
-    int check(ProofInput input, boolean infer) throws IOException {
+    int check(ProofInput input, List<GrowthProof> proofs, boolean infer) throws IOException {
         OutputFormat format = format();
         StateQuestion question = asked.question(table.toRead());
-        Keyring keyring = keys.keyring(messages());
+        RetiredKeys retired = new RetiredKeys(session(), keys, proofs);
+        Keyring keyring = retired.keyring();
         StateRows answer;
         List<ProvedState> ends;
         try {
@@ -117,13 +119,17 @@ public final class CheckStateCommand extends RecordsCommand {
                 }
                 answer = again;
             }
+            retired.noteOlderKeys(ends.stream().map(ProvedState::checkpoint).toList());
         } catch (MalformedException e) {
             throw ProofFile.unreadable(file, "a proof of state", e);
         } catch (ProofException e) {
             messages()
                     .line(messages().style().bad("✗") + " The proof is not valid"
                             + (infer ? "" : " for this question"));
-            messages().line("  " + Text.printable(e.step() + ": " + e.reason()));
+            messages()
+                    .line("  "
+                            + Text.printable(
+                                    e.step() + ": " + retired.explained(e).reason()));
             return ExitCode.NO;
         }
         String ledgers = ends.stream()
@@ -134,13 +140,14 @@ public final class CheckStateCommand extends RecordsCommand {
                                 + " (taken from the file: see that it is yours)\n"
                         : "")
                 + "  " + answer.notProved(ends);
+        String claim = retired.areProved() ? "" : "\n  The key says: " + answer.sentence(ends);
         if (format == OutputFormat.TABLE) {
-            out().line(session().style().good("✓") + " " + answer.sentence(ends));
+            out().line(retired.verdict(session().style(), answer.sentence(ends)) + claim);
             out().line(ledgers);
             out().line(limits);
         } else {
             out().flush();
-            messages().line(messages().style().good("✓") + " " + answer.sentence(ends));
+            messages().line(retired.verdict(messages().style(), answer.sentence(ends)) + claim);
             messages().line(limits);
         }
         return ExitCode.DONE;

@@ -1,6 +1,5 @@
 package io.blockdb.cli.check;
 
-import io.blockdb.cli.options.CliSession;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.GrowthProof;
@@ -9,37 +8,16 @@ import io.blockdb.proof.ProofException;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A checkpoint that the user has kept, to compare a receipt or an evidence file with.
  *
  * @param name its file
- * @param growth links it to a checkpoint of another size
+ * @param proofs one of them links it to a checkpoint of another size
  */
-record KeptCheckpoint(
-        String name, Checkpoint checkpoint, @Nullable GrowthProof growth) {
-    /** Reads the files of {@code --checkpoint} and {@code --consistency}. Returns null if neither is given. */
-    static @Nullable KeptCheckpoint read(CliSession session, @Nullable String name, @Nullable String growth)
-            throws IOException {
-        if (name == null) {
-            if (growth != null) {
-                throw new UsageException("--consistency needs --checkpoint, the checkpoint that you kept");
-            }
-            return null;
-        }
-        Checkpoint kept = ProofFile.checkpoint(session, name);
-        if (growth == null) {
-            return new KeptCheckpoint(name, kept, null);
-        }
-        try (ProofInput input = new ProofInput(session, growth)) {
-            return new KeptCheckpoint(name, kept, CheckConsistencyCommand.parse(input));
-        }
-    }
-
+record KeptCheckpoint(String name, Checkpoint checkpoint, List<GrowthProof> proofs) {
     /**
      * Checks that a file belongs to the same history, and returns the lines for its verdict.
      *
@@ -59,7 +37,8 @@ record KeptCheckpoint(
                     ProofException.Step.CONSISTENCY, CheckConsistencyCommand.evidence(trusted, checkpoint, head));
         }
         try {
-            trusted.verify(checkpoint);
+            // The file's own checkpoint vouches for an older one, whoever has signed that.
+            (checkpoint.treeSize() <= head.treeSize() ? trusted.withoutEnds() : trusted).verify(checkpoint);
             if (head.treeSize() != checkpoint.treeSize()) {
                 verifyGrowth(file, head);
             }
@@ -81,15 +60,19 @@ record KeptCheckpoint(
         boolean keptIsOlder = checkpoint.treeSize() < head.treeSize();
         Checkpoint older = keptIsOlder ? checkpoint : head;
         Checkpoint newer = keptIsOlder ? head : checkpoint;
-        if (growth == null
-                || growth.proof().oldSize() != older.treeSize()
-                || growth.proof().newSize() != newer.treeSize()) {
+        List<GrowthProof> fitting = proofs.stream()
+                .filter(each -> each.proof().oldSize() == older.treeSize()
+                        && each.proof().newSize() == newer.treeSize())
+                .toList();
+        if (fitting.isEmpty()) {
             throw new UsageException(file + " was not compared with " + name + ": that needs a consistency proof from "
                     + older.treeSize() + " to " + newer.treeSize()
                     + " blocks. Ask the owner for the output of 'blockdb-cli prove-consistency --from "
                     + (keptIsOlder ? name + " --to " + file : file + " --to " + name)
                     + "', and give it with --consistency");
         }
-        growth.verify(older, newer);
+        if (fitting.stream().noneMatch(each -> each.proof().proves(older.root(), newer.root()))) {
+            fitting.get(0).verify(older, newer);
+        }
     }
 }

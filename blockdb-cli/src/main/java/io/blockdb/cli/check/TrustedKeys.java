@@ -4,19 +4,25 @@ import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Origin;
+import io.blockdb.proof.ProofException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.keys.KeyList;
+import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.function.BiFunction;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that say whose signatures count. */
@@ -27,6 +33,9 @@ public final class TrustedKeys {
     /** A text that has a key is never the name of a file, so that no file can stand in for the key. */
     private static final Pattern KEY = Pattern.compile("\\+[0-9a-f]{8}\\+");
 
+    private static final String PARAGRAPH = "\\n[>\\h\\r]*\\n";
+    private static final String LINE = "\\n";
+
     private static final int FILE_LENGTH_MAX = 1 << 20;
 
     @Option(
@@ -34,7 +43,8 @@ public final class TrustedKeys {
             required = true,
             paramLabel = "VKEY[,VKEY...]",
             description = "Verifier key of a signer, as 'key' prints it, with its retired keys after commas or on"
-                    + " separate lines; or a file with them. Give it once for each signer.")
+                    + " separate lines; or a file with them. Give it once for each signer. Or give the output of"
+                    + " 'key list', which names all signers.")
     private List<String> signers = List.of();
 
     @Option(
@@ -45,29 +55,60 @@ public final class TrustedKeys {
     private int threshold = 1;
 
     /**
-     * Returns the verifier for the signers of the options.
+     * Returns the signers of the options. Only current keys count, until the caller asks for the past.
      *
      * @throws UsageException if a key is invalid, or the threshold does not fit the number of signers
      */
-    CheckpointVerifier verifier(ErrorOutput messages) {
-        return trusting(signers, threshold, messages::note, CheckpointVerifier::new);
-    }
-
-    /** Like {@link #verifier(ErrorOutput)}, for keys of any number of ledgers. */
     public Keyring keyring(ErrorOutput messages) {
-        return trusting(signers, threshold, messages::note, Keyring::new);
+        return keyring(signers, threshold, messages::note);
     }
 
-    /** The signers of the options, and how many of them must have signed. */
-    record Signers(List<Signer> all, int threshold) {
-        Signers {
-            Keyring unused = new Keyring(all, threshold);
+    /** Whether {@code --key} is a key list. */
+    boolean isList() {
+        return list("--key", signers) != null;
+    }
+
+    /**
+     * The keys of a plain list that a later key of the same signer and ledger follows. They may be retired. A key list has
+     * none, because it says which are.
+     */
+    List<VerifierKey> followed() {
+        List<VerifierKey> followed = new ArrayList<>();
+        for (String text : signers.stream().map(TrustedKeys::text).toList()) {
+            boolean byLine = threshold > 1
+                    && signers.size() == 1
+                    && parts(text, PARAGRAPH).size() == 1;
+            for (String signer : KeyList.isKeyList(text) ? List.<String>of() : parts(text, byLine ? LINE : PARAGRAPH)) {
+                Map<Origin, VerifierKey> last = new HashMap<>();
+                for (VerifierKey key : keysIn("--key", signer)) {
+                    VerifierKey before = last.put(key.origin(), key);
+                    if (before != null) {
+                        followed.add(before);
+                    }
+                }
+            }
         }
+        return followed;
     }
 
-    /** Like {@link #keyring}, for a check that also needs each key by itself. */
-    Signers signers(ErrorOutput messages) {
-        return trusting(signers, threshold, messages::note, Signers::new);
+    /**
+     * Parses the key list that an option has or names. Returns null if it has plain keys, or none.
+     *
+     * @param written the words of the option, or the name of a file
+     * @throws UsageException if the list is invalid, or other keys stand beside it
+     */
+    public static @Nullable KeyList list(String option, List<String> written) {
+        List<String> texts = written.stream().map(TrustedKeys::text).toList();
+        if (texts.size() > 1 && texts.stream().anyMatch(KeyList::isKeyList)) {
+            throw new UsageException(option + ": a key list names all signers, so give no other key beside it");
+        }
+        // An option that is split at spaces has each word of the list by itself.
+        String text = texts.size() == 1 ? texts.get(0) : String.join(" ", written);
+        try {
+            return KeyList.isKeyList(text) ? KeyList.parse(text) : null;
+        } catch (MalformedException e) {
+            throw new UsageException(option + ": " + Text.printable(e.getMessage()));
+        }
     }
 
     /**
@@ -78,28 +119,49 @@ public final class TrustedKeys {
      */
     public static List<VerifierKey> parse(String option, List<String> written) {
         List<VerifierKey> keys = new ArrayList<>();
-        for (String each : written) {
-            for (String key : SavedText.keys(text(each))) {
-                try {
-                    keys.add(VerifierKey.parse(key));
-                } catch (MalformedException e) {
-                    throw new UsageException(option + ": " + e.getMessage());
-                }
-            }
-        }
+        written.forEach(each -> keys.addAll(keysIn(option, text(each))));
         if (keys.isEmpty() && !written.isEmpty()) {
             throw new UsageException(option + ": there is no verifier key in it");
         }
         return keys;
     }
 
+    private static List<VerifierKey> keysIn(String option, String text) {
+        List<VerifierKey> keys = new ArrayList<>();
+        for (String key : SavedText.keys(text)) {
+            try {
+                keys.add(VerifierKey.parse(key));
+            } catch (MalformedException e) {
+                throw new UsageException(option + ": " + e.getMessage());
+            }
+        }
+        return keys;
+    }
+
     /**
-     * Returns the verifier for some signers: one in each element, with its keys separated by commas.
+     * Returns the verifier for some signers of one ledger.
+     *
+     * @throws UsageException as {@link #keyring(List, int)}, or if the keys belong to several ledgers
+     */
+    public static CheckpointVerifier verifier(List<String> signers, int threshold) {
+        Keyring keyring = keyring(signers, threshold);
+        try {
+            if (keyring.ledgers().size() == 1) {
+                return keyring.of(keyring.ledgers().get(0));
+            }
+        } catch (ProofException e) {
+            throw new AssertionError("the keyring has named this ledger", e);
+        }
+        throw new UsageException("--key: the verifier keys belong to different ledgers: " + keyring.ledgers());
+    }
+
+    /**
+     * Returns the keyring for the values of {@code --key}: one key list, or a signer in each. Each may name a file.
      *
      * @throws UsageException if a key is invalid, or the threshold does not fit the number of signers
      */
-    public static CheckpointVerifier verifier(List<String> signers, int threshold) {
-        return trusting(signers, threshold, note -> {}, CheckpointVerifier::new);
+    public static Keyring keyring(List<String> signers, int threshold) {
+        return keyring(signers, threshold, note -> {});
     }
 
     /** The keys of an option: its own text, or that of the file which it names. */
@@ -122,11 +184,11 @@ public final class TrustedKeys {
         if (threshold <= 1 || texts.size() != 1) {
             return texts;
         }
-        List<String> paragraphs = parts(texts.get(0), "\\n[>\\h\\r]*\\n");
+        List<String> paragraphs = parts(texts.get(0), PARAGRAPH);
         if (paragraphs.size() > 1) {
             return paragraphs;
         }
-        List<String> lines = parts(texts.get(0), "\\n");
+        List<String> lines = parts(texts.get(0), LINE);
         if (lines.size() > 1) {
             notes.accept("each line of --key counts as a signer. If a member has several keys, join them with commas");
         }
@@ -140,11 +202,16 @@ public final class TrustedKeys {
                 .toList();
     }
 
-    private static <T> T trusting(
-            List<String> options,
-            int threshold,
-            Consumer<String> notes,
-            BiFunction<List<Signer>, Integer, T> verifier) {
+    private static Keyring keyring(List<String> options, int threshold, Consumer<String> notes) {
+        KeyList list = list("--key", options);
+        try {
+            return list == null ? new Keyring(plain(options, threshold, notes), threshold) : list.keyring(threshold);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException("--key, --threshold: " + e.getMessage());
+        }
+    }
+
+    private static List<Signer> plain(List<String> options, int threshold, Consumer<String> notes) {
         List<Signer> parsed = new ArrayList<>();
         for (String keys : split(options, threshold, notes)) {
             List<VerifierKey> ofSigner = new ArrayList<>();
@@ -160,10 +227,6 @@ public final class TrustedKeys {
             }
             parsed.add(new Signer(ofSigner));
         }
-        try {
-            return verifier.apply(parsed, threshold);
-        } catch (IllegalArgumentException e) {
-            throw new UsageException("--key, --threshold: " + e.getMessage());
-        }
+        return parsed;
     }
 }

@@ -20,8 +20,8 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "key",
         description = "Print the verifier keys, or change the key that signs.",
-        subcommands = KeyRotateCommand.class,
-        synopsisSubcommandLabel = "[rotate]",
+        subcommands = {KeyListCommand.class, KeyRotateCommand.class},
+        synopsisSubcommandLabel = "[list | rotate]",
         footer = {
             "",
             "Prints a line for each key that signs or has signed for this ledger, oldest first. 'check'",

@@ -3,24 +3,31 @@ package io.blockdb.cli.prove;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.DatabaseProvider;
 import io.blockdb.cli.check.CheckEvidenceCommand;
+import io.blockdb.cli.check.CheckpointsInFile;
 import io.blockdb.cli.check.ProofInput;
 import io.blockdb.cli.check.ProofKind;
+import io.blockdb.cli.check.TrustedKeys;
 import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.RemoteShards;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.SavedText;
+import io.blockdb.proof.keys.KeyList;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -36,11 +43,15 @@ import picocli.CommandLine.Option;
             "1: the ledger did not grow out of the older checkpoint. --from and --to also take a receipt or an",
             "evidence file, and use the checkpoint in it.",
             "",
+            "--to also takes the output of 'key list', and --from then any proof. It prints the proofs that",
+            "'check --consistency' needs for what retired keys have signed in it, one in each line.",
+            "",
             "Examples:",
             "  blockdb-cli checkpoint > monday.note",
             "  blockdb-cli checkpoint > friday.note",
             "  blockdb-cli prove-consistency --from monday.note > growth.json",
-            "  blockdb-cli prove-consistency --from monday.note --to friday.note"
+            "  blockdb-cli prove-consistency --from monday.note --to friday.note",
+            "  blockdb-cli prove-consistency --from invoice-17.json --to blockdb.keys"
         })
 public final class ProveConsistencyCommand extends BaseCommand {
     @Option(names = "--from", required = true, paramLabel = "FILE", description = "The older checkpoint.")
@@ -49,12 +60,16 @@ public final class ProveConsistencyCommand extends BaseCommand {
     @Option(
             names = "--to",
             paramLabel = "FILE",
-            description = "The newer checkpoint; default: the newest that was signed.")
+            description = "The newer checkpoint, or a key list; default: the newest that was signed.")
     private @Nullable String to;
 
     @Override
     public Integer call() throws IOException {
         try {
+            KeyList list = to == null ? null : TrustedKeys.list("--to", List.of(to));
+            if (list != null) {
+                return proveEnds(list.keyring(1));
+            }
             List<Checkpoint> starts = parse("--from", from);
             List<Checkpoint> ends = to == null ? List.of() : parse("--to", to);
             Checkpoint older = ofSameLedger(starts, ends);
@@ -80,6 +95,36 @@ public final class ProveConsistencyCommand extends BaseCommand {
             messages().error(e.reason());
             return ExitCode.NO;
         }
+    }
+
+    /** Prints a proof from each checkpoint of a retired key to the end of that key. */
+    private int proveEnds(Keyring keys) throws IOException, ProofException {
+        List<Checkpoint> signed;
+        try (ProofInput input = new ProofInput(session(), from)) {
+            signed = CheckpointsInFile.of(input);
+        } catch (MalformedException e) {
+            throw new UsageException("--from " + from + ": " + e.getMessage());
+        }
+        Set<String> lines = new LinkedHashSet<>();
+        for (Checkpoint older : signed) {
+            KeyEnd end = keys.of(older.origin().ledgerId()).endFor(older);
+            if (end != null) {
+                ConsistencyProof proof = new LedgerRoots(root(), database())
+                        .consistency(older.origin().ledgerId(), older.treeSize(), end.size());
+                end.verify(older, proof);
+                lines.add(new GrowthProof(proof, null).toJson());
+            }
+        }
+        if (lines.isEmpty()) {
+            messages()
+                    .error("no retired key of " + to + " has signed " + from + " before its end, so no proof can help."
+                            + " 'check' says who has signed it");
+            return ExitCode.NO;
+        }
+        for (String line : lines) {
+            out().line(line);
+        }
+        return ExitCode.DONE;
     }
 
     /** With shards, the checkpoint says which ledger is meant. */

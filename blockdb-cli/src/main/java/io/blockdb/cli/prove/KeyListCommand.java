@@ -1,0 +1,150 @@
+package io.blockdb.cli.prove;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.cli.check.ProofFile;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.SavedText;
+import io.blockdb.proof.keys.KeyList;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code key list}: prints the key list of the whole database. */
+@Command(
+        name = "list",
+        description = "Print the key list, which also says where each retired key ends.",
+        footer = {
+            "",
+            "Prints one file for the whole database, with all members and shards. Hand it over like a key. It fits",
+            "wherever a file of keys does, but programs of release 0.3.0 cannot read it. A retired key counts",
+            "only up to the block that has retired it. A stolen key also needs a consistency proof.",
+            "",
+            "The database does not record a theft, so give --stolen for every later list as well.",
+            "",
+            "Examples:",
+            "  blockdb-cli key list > blockdb.keys",
+            "  blockdb-cli key list --stolen 1f0c3a9d --checkpoint monday.note > blockdb.keys"
+        })
+public final class KeyListCommand extends BaseCommand {
+    @Option(
+            names = "--stolen",
+            paramLabel = "ID",
+            split = ",",
+            description = "Mark the retired key with this id as stolen. Can be given several times.")
+    private List<String> stolen = List.of();
+
+    @Option(
+            names = "--checkpoint",
+            paramLabel = "FILE",
+            description = "A checkpoint that you kept from before the theft. The stolen keys of its ledger end there."
+                    + " With shards, give one for each.")
+    private List<String> checkpoints = List.of();
+
+    @Override
+    public Integer call() throws IOException {
+        Map<LedgerId, Checkpoint> kept = kept();
+        LedgerRoots database = new LedgerRoots(root(), database());
+        List<LedgerKey> keys = new ArrayList<>();
+        for (LedgerId ledger : database.ledgers()) {
+            keys.addAll(database.keys(ledger));
+        }
+        checkOptions(keys, kept);
+        List<KeyList.Key> lines = new ArrayList<>();
+        for (LedgerKey key : keys) {
+            lines.add(new KeyList.Key(name(key.node()), key.key(), end(database, key, kept.get(ledgerOf(key)))));
+        }
+        for (String line : new KeyList(lines).toString().lines().toList()) {
+            out().line(line);
+        }
+        return ExitCode.DONE;
+    }
+
+    private Map<LedgerId, Checkpoint> kept() throws IOException {
+        Map<LedgerId, Checkpoint> kept = new HashMap<>();
+        for (String file : checkpoints) {
+            try {
+                Checkpoint checkpoint = SavedText.checkpoint(ProofFile.text(session(), file));
+                if (checkpoint.treeSize() == 0) {
+                    throw new UsageException("--checkpoint " + file + " covers no block: leave it out");
+                }
+                if (kept.put(checkpoint.origin().ledgerId(), checkpoint) != null) {
+                    throw new UsageException("--checkpoint: two belong to ledger " + checkpoint.origin()
+                            + ". Give the newest one from before the theft");
+                }
+            } catch (MalformedException e) {
+                throw new UsageException("--checkpoint " + file + ": " + e.getMessage());
+            }
+        }
+        return kept;
+    }
+
+    private void checkOptions(List<LedgerKey> keys, Map<LedgerId, Checkpoint> kept) {
+        for (String id : stolen) {
+            if (keys.stream().noneMatch(key -> key.key().keyId().equals(id))) {
+                throw new UsageException("--stolen: the database has no key with the id '" + Text.printable(id)
+                        + "'. 'blockdb-cli key --output table' shows the ids");
+            }
+        }
+        for (LedgerKey key : keys) {
+            if (isStolen(key) && key.active()) {
+                throw new UsageException("--stolen: key " + key.key().keyId() + " of " + Text.printable(key.node())
+                        + " is not retired yet. Run 'blockdb-cli key rotate' there first");
+            }
+        }
+        for (LedgerId ledger : kept.keySet()) {
+            if (keys.stream().noneMatch(key -> isStolen(key) && ledgerOf(key).equals(ledger))) {
+                throw new UsageException("--checkpoint needs --stolen with a key of its ledger, " + ledger);
+            }
+        }
+    }
+
+    private boolean isStolen(LedgerKey key) {
+        return stolen.contains(key.key().keyId());
+    }
+
+    private static LedgerId ledgerOf(LedgerKey key) {
+        return key.key().origin().ledgerId();
+    }
+
+    /** A verifier takes all roots of a list for one history. So a kept checkpoint must agree with the ledger. */
+    private @Nullable KeyEnd end(LedgerRoots database, LedgerKey key, @Nullable Checkpoint kept) throws IOException {
+        if (key.active()) {
+            return null;
+        }
+        KeyEnd retired = new KeyEnd(key.retiredAtHeight() + 1, database.rootAtRetirement(key), isStolen(key));
+        if (!isStolen(key) || kept == null || kept.treeSize() > retired.size()) {
+            return retired;
+        }
+        if (!database.consistency(ledgerOf(key), kept.treeSize(), retired.size())
+                .proves(kept.root(), retired.root())) {
+            throw new IOException("ledger " + ledgerOf(key) + " does not continue the --checkpoint of "
+                    + kept.treeSize() + " blocks, so its history was changed. Keep that checkpoint, and restore a"
+                    + " backup that continues it");
+        }
+        return new KeyEnd(kept.treeSize(), kept.root(), true);
+    }
+
+    /** The name of a node as one word of ASCII. Different names stay different. */
+    private static String name(String node) {
+        StringBuilder name = new StringBuilder(node.isEmpty() ? "%" : "");
+        for (byte each : node.getBytes(UTF_8)) {
+            boolean plain = each > ' ' && each <= '~' && each != ',' && each != '%' && each != '>';
+            name.append(plain ? String.valueOf((char) each) : "%%%02X".formatted(each));
+        }
+        return name.toString();
+    }
+}

@@ -1,0 +1,156 @@
+package io.blockdb.cli.prove;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.ShardDirectories;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.options.RemoteShards;
+import io.blockdb.cli.options.RootCommand;
+import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.MerkleTree;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ReceiptVerifier;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.text.CountFormat;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys and the earlier roots of each ledger of a database, in a directory or on a server. It changes no directory.
+ *
+ * <p>Threading: one thread.
+ */
+final class LedgerRoots {
+    private static final TableName KEYS = TableName.of("_keys");
+
+    private final @Nullable RemoteDatabase server;
+    private final @Nullable ShardDirectories directories;
+    private final List<LedgerId> ledgers;
+
+    LedgerRoots(RootCommand root, DatabaseProvider source) throws IOException {
+        List<LedgerKey> keys = source.reading(db -> db.proofs().keys());
+        if (keys.isEmpty()) {
+            throw new IOException("the database has no key yet: its first write creates one");
+        }
+        LedgerId own = keys.get(0).key().origin().ledgerId();
+        this.server = RemoteShards.serverOf(source);
+        this.directories = server != null
+                ? null
+                : new ShardDirectories(Objects.requireNonNull(source.directory()), root.options());
+        ShardLayout layout;
+        if (server != null) {
+            RemoteShards shards = RemoteShards.of(source);
+            layout = shards == null ? null : shards.layout();
+        } else {
+            try (BlockDb db = open(0)) {
+                layout = db.shard().layout();
+            }
+        }
+        // The directory of another shard stands for that shard alone.
+        this.ledgers = layout != null && layout.ledger(0).equals(own) ? layout.ledgers() : List.of(own);
+    }
+
+    /** The ledgers, in the order of the shards. */
+    List<LedgerId> ledgers() {
+        return ledgers;
+    }
+
+    /** The keys that sign or have signed for a ledger, the oldest first. */
+    List<LedgerKey> keys(LedgerId ledger) throws IOException {
+        if (server != null) {
+            return server.execute(calls(ledger).keys());
+        }
+        try (BlockDb db = open(shardOf(ledger))) {
+            return db.keys();
+        }
+    }
+
+    /** The root of the tree that ends with the block that has retired a key. */
+    Hash rootAtRetirement(LedgerKey key) throws IOException {
+        LedgerId ledger = key.key().origin().ledgerId();
+        if (server == null) {
+            try (BlockDb db = open(shardOf(ledger))) {
+                return db.engine().rootAt(key.retiredAtHeight() + 1);
+            }
+        }
+        String id = key.key().keyId();
+        Receipt receipt = server.execute(calls(ledger).receipt(KEYS, id.getBytes(US_ASCII), null));
+        if (receipt.height() != key.retiredAtHeight()) {
+            throw new IOException("key " + id + " was retired in block " + key.retiredAtHeight()
+                    + ", but the server's receipt of that is for block " + receipt.height() + ": try again");
+        }
+        try {
+            Checkpoint checkpoint = Checkpoint.parse(receipt.checkpoint());
+            ReceiptVerifier.verifyUnder(receipt, checkpoint);
+            return rootUpTo(receipt, checkpoint.treeSize());
+        } catch (MalformedException | ProofException e) {
+            throw new IOException("the receipt of the retirement of key " + id + " is invalid: " + e.getMessage(), e);
+        }
+    }
+
+    /** The path of a block has all earlier blocks in its left siblings (RFC 9162, 2.1.3.2). */
+    private static Hash rootUpTo(Receipt receipt, long treeSize) {
+        Hash root = MerkleTree.leafHash(receipt.header());
+        long node = receipt.height();
+        long last = treeSize - 1;
+        for (Hash sibling : receipt.blockPath()) {
+            if ((node & 1) == 1 || node == last) {
+                root = MerkleTree.nodeHash(sibling, root);
+                while ((node & 1) == 0 && node != 0) {
+                    node >>>= 1;
+                    last >>>= 1;
+                }
+            }
+            node >>>= 1;
+            last >>>= 1;
+        }
+        return root;
+    }
+
+    /** The proof between two sizes of a ledger. It is not checked. */
+    ConsistencyProof consistency(LedgerId ledger, long from, long to) throws IOException {
+        if (server != null) {
+            return server.execute(calls(ledger).consistency(from, to)).proof();
+        }
+        try (BlockDb db = open(shardOf(ledger))) {
+            long blocks = db.snapshot().height() + 1;
+            if (blocks < to) {
+                throw new IOException("the proof needs " + CountFormat.format(to, "block") + " of ledger " + ledger
+                        + ", and this directory has only " + blocks + ": use a newer copy");
+            }
+            return db.consistency(from, to);
+        }
+    }
+
+    /** A server of a release without shards knows no name for its ledger. */
+    private ProofCalls calls(LedgerId ledger) throws IOException {
+        return new ProofCalls(shardOf(ledger) == 0 ? null : ledger, false);
+    }
+
+    private int shardOf(LedgerId ledger) throws IOException {
+        if (!ledgers.contains(ledger)) {
+            throw new IOException("ledger " + ledger + " belongs to another database: this one has " + ledgers);
+        }
+        return ledgers.indexOf(ledger);
+    }
+
+    private BlockDb open(int shard) throws IOException {
+        ShardDirectories shards = Objects.requireNonNull(directories);
+        if (!shards.held().contains(shard)) {
+            throw new IOException("shard " + shard + " is not in this directory: ask a server, with --url");
+        }
+        return shards.open(shard);
+    }
+}

@@ -72,6 +72,7 @@ class ArchitectureTest {
                 "io.blockdb.client.wire",
                 "io.blockdb.client.trust",
                 "io.blockdb.proof.evidence",
+                "io.blockdb.proof.keys",
                 "picocli..",
                 "org.jline..",
                 "org.postgresql..",

@@ -208,7 +208,11 @@ class ClusterRecoverTest {
         start("a");
 
         assertHas("a", "before");
-        assertEquals(List.of(torn), Files.readAllLines(root.resolve("a/raft/LOST_TRANSACTIONS")));
+        assertEquals(
+                List.of(torn),
+                Files.readAllLines(root.resolve("a/raft/LOST_TRANSACTIONS")).stream()
+                        .filter(line -> !line.startsWith(" "))
+                        .toList());
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.placement.Holder;
 import io.blockdb.raft.placement.ReplicaStatus;
+import io.blockdb.raft.placement.TransactionRemains;
 import io.blockdb.raft.recovery.ForkRecords;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,16 +56,19 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
 
     private final RaftHost host;
     private final ShardBootstrap formation;
+    private final Path data;
     private final Path root;
     private final Path deleted;
     private final Set<Integer> leaving = ConcurrentHashMap.newKeySet();
     private final AtomicIntegerArray inUse = new AtomicIntegerArray(ShardLayout.SHARDS_MAX);
     private volatile boolean stopping;
 
-    LocalReplicas(RaftHost host, Calls calls) {
+    /** @param data the data directory */
+    LocalReplicas(RaftHost host, Calls calls, Path data) {
         this.formation = new ShardBootstrap(host, calls, this);
         this.host = host;
-        this.root = host.config.directory().resolve("shards");
+        this.data = data;
+        this.root = data.resolve("shards");
         this.deleted = root.resolve("deleted");
     }
 
@@ -100,7 +104,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     }
 
     private Path directory(int shard) {
-        return shard == 0 ? host.config.directory() : root.resolve(Integer.toString(shard));
+        return shard == 0 ? data : root.resolve(Integer.toString(shard));
     }
 
     private Options options(int shard) {
@@ -137,6 +141,12 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     @Override
     public List<String> brokenTransactions(int shard, List<Long> entries) throws IOException {
         return require(shard).openDatabase().shard().brokenTransactions(entries);
+    }
+
+    @Override
+    public List<TransactionRemains> remains(int shard, List<String> transactions, List<Long> entries)
+            throws IOException {
+        return LostTransactions.remainsIn(require(shard).openDatabase(), transactions, entries);
     }
 
     /** Shard 0 gets the layout last, so the next start repeats this after a crash. */

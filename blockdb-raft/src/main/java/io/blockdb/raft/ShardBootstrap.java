@@ -1,25 +1,17 @@
 package io.blockdb.raft;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberService;
-import io.blockdb.raft.log.DurableFile;
 import io.blockdb.raft.membership.BootstrapPlanner;
 import io.blockdb.raft.placement.Holder;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Forms the groups of the shards while a cluster is formed. The server with the best copy of a shard forms its group: in a
@@ -31,7 +23,6 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: one thread.
  */
 final class ShardBootstrap {
-    private static final Logger LOG = LoggerFactory.getLogger(ShardBootstrap.class);
     private static final long ANSWER_MILLIS = 1_000;
 
     /** The check reads the outcome of every transaction of a shard. */
@@ -135,22 +126,14 @@ final class ShardBootstrap {
         return copies;
     }
 
-    /** The copies of different shards may end at different times, so one may have a transaction that another lacks. */
     private void reportBrokenTransactions(List<MemberInfo> copies) throws IOException {
+        List<Holder> holders = new ArrayList<>();
+        for (MemberInfo copy : copies) {
+            Voter server = new Voter(copy.nodeId(), copy.details().peerId(), copy.raftAddress());
+            holders.add(isOwn(copy) ? local : calls.at(server, Holder.class, 0, CHECK));
+        }
         List<Long> entries =
                 copies.stream().map(copy -> copy.details().entries()).toList();
-        SortedSet<String> broken = new TreeSet<>();
-        for (int shard = 0; shard < copies.size(); shard++) {
-            MemberInfo copy = copies.get(shard);
-            Voter server = new Voter(copy.nodeId(), copy.details().peerId(), copy.raftAddress());
-            Holder holder = isOwn(copy) ? local : calls.at(server, Holder.class, 0, CHECK);
-            broken.addAll(holder.brokenTransactions(shard, entries));
-        }
-        if (!broken.isEmpty()) {
-            Path file = host.files.directory.resolve("LOST_TRANSACTIONS");
-            DurableFile.replace(file, (String.join("\n", broken) + "\n").getBytes(UTF_8));
-            broken.forEach(id -> LOG.warn("transaction {} was committed, but a shard has lost its part", id));
-            LOG.warn("{} transactions are incomplete, and need to be corrected; {} lists them", broken.size(), file);
-        }
+        new LostTransactions(holders, entries).report(host.files.directory.resolve("LOST_TRANSACTIONS"));
     }
 }

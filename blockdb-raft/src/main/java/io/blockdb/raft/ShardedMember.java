@@ -20,7 +20,10 @@ import io.blockdb.raft.placement.Holder;
 import io.blockdb.raft.placement.Placement;
 import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.raft.placement.ShardLocator;
+import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -33,10 +36,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
+import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A member of a cluster with shards. It holds some of them, knows where the others are, and moves them while it leads shard 0.
+ *
+ * <p>With read-only options it changes nothing in the data directory, and keeps the files of Raft in a temporary one. It must
+ * then have all shards, and no peers.
  *
  * <p>Threading: any thread.
  */
@@ -48,6 +55,7 @@ public final class ShardedMember implements AutoCloseable {
     private static final long REMOVE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private final Resources resources;
+    private final @Nullable Path temporary;
     private final RaftHost host;
     private final LocalReplicas local;
     private final ExecutorService workers = Executors.newCachedThreadPool(DaemonThreads.named("blockdb-shards"));
@@ -78,9 +86,15 @@ public final class ShardedMember implements AutoCloseable {
         Options each = one.withResources(resources)
                 .withOpenSegmentsMax(Math.max(4, one.openSegmentsMax() / settings.shards()))
                 .withOpenSstablesMax(Math.max(16, one.openSstablesMax() / settings.shards()));
-        this.host = new RaftHost(config.at(config.directory(), each), settings);
+        this.temporary = one.readOnly() ? Files.createTempDirectory("blockdb-raft-") : null;
+        try {
+            this.host = new RaftHost(config.at(temporary == null ? config.directory() : temporary, each), settings);
+        } catch (IOException | RuntimeException e) {
+            freeShared();
+            throw e;
+        }
         this.calls = new Calls(host.channels, workers);
-        this.local = new LocalReplicas(host, calls);
+        this.local = new LocalReplicas(host, calls, config.directory());
         this.locator = new ShardLocator(config.raftAddress(), local::replicas, calls, workers);
         calls.serve(Holder.class, 0, local);
     }
@@ -103,8 +117,16 @@ public final class ShardedMember implements AutoCloseable {
             return first;
         } catch (IOException | RuntimeException e) {
             host.closeAfter(e);
-            resources.close();
+            freeShared();
             throw e;
+        }
+    }
+
+    /** Frees what all replicas have shared. */
+    private void freeShared() throws IOException {
+        resources.close();
+        if (temporary != null) {
+            FileUtils.deleteFully(temporary);
         }
     }
 
@@ -293,7 +315,8 @@ public final class ShardedMember implements AutoCloseable {
     public void close() throws IOException {
         duties.cancel();
         local.stop();
-        try (resources) {
+        Closeable shared = this::freeShared;
+        try (shared) {
             host.close();
         } finally {
             duties.interrupt();

@@ -203,8 +203,8 @@ public final class ShardedStore implements HostedStore {
 
     @Override
     public @Nullable EndedTransaction outcome(String transaction) throws IOException {
-        OutcomeEntry decision = shards.run().decision(transaction);
-        return decision == null ? null : ended(decision);
+        OutcomeEntry commit = shards.run().commitOf(transaction);
+        return commit == null ? null : ended(commit);
     }
 
     @Override

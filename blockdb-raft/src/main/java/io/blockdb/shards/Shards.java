@@ -58,6 +58,9 @@ public final class Shards {
                 Source.class, READ_PATIENCE, (shard, member) -> new LocalSource(participant(shard, member)));
         this.coordinator = new TwoPhaseCoordinator(router, config.nodeId(), micros);
         this.reads = new CrossShardReads(router, coordinator);
+        if (config.options().readOnly()) {
+            return; // No part can end. One that its home has not decided is in no reader's way.
+        }
         InDoubtResolver resolver = new InDoubtResolver(micros);
         replicas.start(new Duty(
                 "open_transactions",
@@ -205,6 +208,12 @@ public final class Shards {
     /** The decision to commit a transaction, or null if there is none so far. */
     public @Nullable OutcomeEntry decision(String id) throws IOException {
         return coordinator.decision(id);
+    }
+
+    /** As {@link TwoPhaseCoordinator#commitOf}. */
+    @Nullable
+    OutcomeEntry commitOf(String id) throws IOException {
+        return coordinator.commitOf(id);
     }
 
     /** Returns once all parts of a transaction with this {@link #decision} have written their entries. */

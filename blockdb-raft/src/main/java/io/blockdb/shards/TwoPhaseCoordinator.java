@@ -291,18 +291,42 @@ final class TwoPhaseCoordinator {
     /** The decision to commit a transaction, or null if there is none so far. The id does not name the home, so all shards are asked. */
     @Nullable
     OutcomeEntry decision(String id) throws IOException {
-        return committed(router.each(router.all(), shard -> router.step(shard, each -> each.outcome(id))));
+        return committed(outcomes(id));
+    }
+
+    private List<Optional<OutcomeEntry>> outcomes(String id) throws IOException {
+        return router.each(router.all(), shard -> router.step(shard, each -> each.outcome(id)));
+    }
+
+    /**
+     * The entry which shows that a transaction was committed, or null if there is none so far. That is its decision. If a
+     * recovery has lost the decision, it is the end of a part that was written.
+     */
+    @Nullable
+    OutcomeEntry commitOf(String id) throws IOException {
+        return commitAmong(outcomes(id), id);
+    }
+
+    private @Nullable OutcomeEntry commitAmong(List<Optional<OutcomeEntry>> endings, String id) throws IOException {
+        OutcomeEntry decided = committed(endings);
+        OutcomeEntry written = endings.stream()
+                .flatMap(Optional::stream)
+                .filter(ending -> ending.outcome().committed())
+                .findFirst()
+                .orElse(null);
+        // The home may have answered just before it decided.
+        return decided != null || written == null ? decided : Objects.requireNonNullElse(decision(id), written);
     }
 
     /** Aborts a transaction in every shard that may be its home, unless it was committed. Returns how it has ended. */
     OutcomeEntry settle(String id, String reason) throws IOException {
-        OutcomeEntry decided = decision(id);
+        OutcomeEntry decided = commitOf(id);
         if (decided != null) {
             return decided;
         }
         List<Optional<OutcomeEntry>> endings =
                 router.each(router.all(), shard -> router.step(shard, each -> each.abort(id, reason)));
-        decided = committed(endings);
+        decided = commitAmong(endings, id);
         return decided != null
                 ? decided
                 : endings.stream().flatMap(Optional::stream).findFirst().orElseThrow();

@@ -52,12 +52,16 @@ final class JoinFiles {
         this.joined = raft.resolve("JOINED");
     }
 
-    /** Adds the cluster that this directory belongs to, unless the settings name one themselves. A detached copy has none. */
+    /**
+     * Adds the cluster that this directory belongs to, unless the settings name one themselves. A detached copy has none.
+     * Neither have shards that were restored to the past, because other members would write to them.
+     */
     ServerConfig applyTo(ServerConfig config) throws IOException {
         if (MemberFiles.isHalfMoved(root)) {
             throw new IOException("'cluster choose --other' was interrupted in " + root + "; run it again");
         }
-        if (MemberFiles.isDetached(root)) {
+        if (MemberFiles.isDetached(root)
+                || !MemberFiles.refusalOfPastShards(root).isEmpty()) {
             return MemberDirectory.applyTo(config.detached());
         }
         Path file = Files.exists(joining) ? joining : joined;

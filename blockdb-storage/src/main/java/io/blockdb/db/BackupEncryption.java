@@ -3,6 +3,7 @@ package io.blockdb.db;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Internal;
+import io.blockdb.db.format.KeyFileText;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
@@ -12,6 +13,7 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,6 +40,11 @@ public final class BackupEncryption {
     private static final int FILE_MAX = 1 << 20;
     private static final HexFormat HEX = HexFormat.of();
 
+    /** The hex digits of an id, and those of an id and its key together. */
+    private static final int ID_DIGITS = 16;
+
+    private static final int DIGITS = ID_DIGITS + 64;
+
     private final Map<String, byte[]> keys;
 
     private BackupEncryption(Map<String, byte[]> keys) {
@@ -52,35 +59,53 @@ public final class BackupEncryption {
     private static String text(Path file) throws IOException {
         try (ReadableFile in = Environment.system().fileSystem().openForReading(file)) {
             byte[] bytes = new byte[(int) Math.min(FILE_MAX, in.size())];
-            return new String(bytes, 0, Math.max(0, in.read(0, bytes, 0, bytes.length)), UTF_8);
+            return KeyFileText.decode(Arrays.copyOf(bytes, Math.max(0, in.read(0, bytes, 0, bytes.length))));
         }
     }
 
     /** As {@link #read(Path)}, for a pipe. */
     public static BackupEncryption read(Path name, InputStream pipe) throws IOException {
-        return parse(name, new String(pipe.readNBytes(FILE_MAX), UTF_8));
+        return parse(name, KeyFileText.decode(pipe.readNBytes(FILE_MAX)));
     }
 
+    /** Only the digits count, because a password manager may join lines, and an editor may wrap them. */
     private static BackupEncryption parse(Path file, String text) throws IOException {
         Map<String, byte[]> keys = new LinkedHashMap<>();
         List<String> lines = text.lines().map(String::strip).toList();
+        StringBuilder digits = new StringBuilder();
+        int firstLine = 0;
         for (int i = 0; i < lines.size(); i++) {
-            String line = lines.get(i);
-            if (line.isEmpty() || line.startsWith("#")) {
-                continue;
+            String line = lines.get(i).startsWith("#") ? "" : lines.get(i).replaceAll("\\s", "");
+            for (int at = 0; at < line.length(); at++) {
+                firstLine = digits.isEmpty() ? i + 1 : firstLine;
+                if (digits.append(line.charAt(at)).length() == DIGITS) {
+                    byte[] key = keyOf(digits.toString(), file, firstLine);
+                    keys.put(idOf(key), key);
+                    digits.setLength(0);
+                }
             }
-            byte[] key = line.matches("[0-9a-f]{16} [0-9a-f]{64}") ? HEX.parseHex(line.substring(17)) : null;
-            if (key == null || !line.startsWith(idOf(key))) {
-                throw new IOException("line " + (i + 1) + " of " + file + " is not a backup key, or is damaged. Use the"
-                        + " file that 'blockdb-cli backup new-key' has written");
-            }
-            keys.put(idOf(key), key);
+        }
+        if (!digits.isEmpty()) {
+            throw damaged(file, firstLine);
         }
         if (keys.isEmpty()) {
             throw new IOException(
                     file + " has no backup key. Use the file that 'blockdb-cli backup new-key' has written");
         }
         return new BackupEncryption(keys);
+    }
+
+    private static byte[] keyOf(String digits, Path file, int line) throws IOException {
+        byte[] key = digits.matches("[0-9a-f]+") ? HEX.parseHex(digits.substring(ID_DIGITS)) : null;
+        if (key == null || !digits.startsWith(idOf(key))) {
+            throw damaged(file, line);
+        }
+        return key;
+    }
+
+    private static IOException damaged(Path file, int line) {
+        return new IOException("line " + line + " of " + file + " is not a backup key, or is damaged. Use the file that"
+                + " 'blockdb-cli backup new-key' has written");
     }
 
     /**

@@ -6,6 +6,7 @@ import io.blockdb.db.backup.BucketAudit;
 import io.blockdb.db.backup.BucketMaintainer;
 import io.blockdb.db.backup.BucketObjects;
 import io.blockdb.db.backup.BucketWriter;
+import io.blockdb.db.backup.MissingBackupKeys;
 import io.blockdb.db.backup.SourceLedgers;
 import io.blockdb.db.copies.BackupHost;
 import io.blockdb.db.copies.BucketMaintenance;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -164,7 +166,12 @@ public final class ContinuousBackup {
             CopyProgress progress,
             Consumer<String> notes)
             throws IOException {
-        return new BucketAudit(BucketObjects.forReading(bucket, keys, notes), trusted, false, progress).verify();
+        BucketObjects objects = BucketObjects.forReading(bucket, keys, notes);
+        try {
+            return new BucketAudit(objects, trusted, false, progress).verify();
+        } catch (BackupRefusedException e) {
+            throw new MissingBackupKeys(objects).advise(e);
+        }
     }
 
     /**
@@ -215,13 +222,40 @@ public final class ContinuousBackup {
                         request,
                         directory,
                         options,
-                        ContinuousBackup::openOnce)
+                        new RestoredLedgers(),
+                        notes)
                 .run(progress);
     }
 
-    private static BucketRestore.ShardState openOnce(Path directory, Options options) throws IOException {
-        try (BlockDb db = BlockDb.open(directory, options)) {
-            return new BucketRestore.ShardState(db.shard().layout(), db.shard().open(db.snapshot()));
+    private static final class RestoredLedgers implements BucketRestore.Opener {
+        @Override
+        public BucketRestore.ShardState openAndClose(Path directory, Options options) throws IOException {
+            try (BlockDb db = BlockDb.open(directory, options)) {
+                return new BucketRestore.ShardState(
+                        db.shard().layout(), db.shard().open(db.snapshot()));
+            }
+        }
+
+        @Override
+        public void endDecidedParts(Path shard, Path home, Options options) throws IOException {
+            try (BlockDb db = BlockDb.open(shard, options);
+                    BlockDb deciding = BlockDb.open(home, options.withReadOnly(true))) {
+                for (OpenPart part : db.shard().open(db.snapshot())) {
+                    TransactionOutcome outcome =
+                            Objects.equals(part.home(), deciding.engine().ledgerId())
+                                    ? deciding.transactions().outcome(part.transaction())
+                                    : null;
+                    if (outcome != null) {
+                        long decision = outcome.committed() ? outcome.sequence() : Operation.EndPart.ABORTED;
+                        Commit unused = db.shard()
+                                .write(
+                                        "",
+                                        List.of(new Operation.EndPart(part.transaction(), decision)),
+                                        List.of(),
+                                        null);
+                    }
+                }
+            }
         }
     }
 }

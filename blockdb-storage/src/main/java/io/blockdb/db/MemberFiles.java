@@ -3,6 +3,7 @@ package io.blockdb.db;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Internal;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.io.AtomicOutputFile;
 import io.blockdb.io.DiskFileSystem;
@@ -87,6 +88,11 @@ public final class MemberFiles {
     /** Whether {@link #detach} was called. */
     public static boolean isDetached(Path root) throws IOException {
         return has(root, DETACHED);
+    }
+
+    /** Why a directory with shards takes no writes, if it was restored to the past. Otherwise empty. */
+    public static String refusalOfPastShards(Path root) throws IOException {
+        return has(root, "shards") ? DataDirectory.refusalOfPast(DISK, root) : "";
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Internal;
+import java.util.List;
 
 /**
  * What a restore has made, and what it could not take. The file {@link #LOST} has the details.
@@ -8,15 +9,23 @@ import io.blockdb.base.Internal;
  * @param lostEntries entries of the backup after the last block that was proved
  * @param lostValues values of restored entries that are missing although nothing has erased them
  * @param damagedObjects objects that were missing or damaged, also if others had the same content
+ * @param missingKeys ids of the backup keys that some objects need and the key file lacks. Nobody can tell what these
+ *     objects have
  * @hidden
  */
 @Internal
-public record RestoreResult(BucketReport report, long lostEntries, long lostValues, long damagedObjects) {
+public record RestoreResult(
+        BucketReport report, long lostEntries, long lostValues, long damagedObjects, List<String> missingKeys) {
     /** The name of the list in the restored directory. */
     public static final String LOST = "LOST.jsonl";
 
-    /** Whether the restored ledgers differ from the original ones, so that a write would fork them. */
+    /** The result of a restore that had all keys. */
+    public RestoreResult(BucketReport report, long lostEntries, long lostValues, long damagedObjects) {
+        this(report, lostEntries, lostValues, damagedObjects, List.of());
+    }
+
+    /** Whether the restored ledgers may differ from the original ones, so that a write would fork them. */
     public boolean isReadOnly() {
-        return report.blocksLeftOut() > 0 || lostValues > 0;
+        return report.blocksLeftOut() > 0 || lostValues > 0 || !missingKeys.isEmpty();
     }
 }

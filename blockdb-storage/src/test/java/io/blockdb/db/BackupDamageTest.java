@@ -13,9 +13,13 @@ import io.blockdb.base.TableName;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.BackupScene.Restored;
 import io.blockdb.db.RestoreRequest.Mode;
+import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.proof.CommitRecord;
 import io.blockdb.testing.Sample;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -303,6 +307,47 @@ class BackupDamageTest {
             Restored restored = scene.restore(scene.bucket, Mode.SALVAGE);
             assertEquals(before, BackupScene.blocks(restored.result().report()));
             scene.assertExact(restored);
+        }
+    }
+
+    @Test
+    void aReadOnlyRestoreEndsThePartsThatTheirHomeHasDecided() throws IOException {
+        try (BackupScene scene = new BackupScene(2)) {
+            ShardLedger home = scene.shards.get(0).shard();
+            ShardLedger other = scene.shards.get(1).shard();
+            List<byte[]> keys = new ArrayList<>();
+            for (String id : List.of("committed", "aborted", "undecided")) {
+                keys.add(scene.newKey(TableName.DEFAULT, 1));
+                Operation put = new Operation.Put(TableName.DEFAULT, keys.get(keys.size() - 1), new byte[] {1}, 0);
+                other.write(
+                        "", List.of(put, new Operation.Prepare(id, home.layout().ledger(0), 1)), List.of(), null);
+            }
+            OpenPart first = other.open(scene.shards.get(1).snapshot()).get(0);
+            CommitRecord.Part part =
+                    new CommitRecord.Part(home.layout().ledger(1), first.sequence(), 1, first.digest());
+            home.write("", List.of(new Operation.Decide("committed", List.of(part))), List.of(), null);
+            home.write("", List.of(new Operation.EndTransaction("aborted", false, "test")), List.of(), null);
+            scene.backup.copy();
+            RestoreRequest then = new RestoreRequest(scene.trusted(), null, scene.now(), Mode.STRICT);
+            Path shard = BackupScene.RESTORED.resolve("shards/1");
+            BlockDb whole = scene.open(
+                    shard,
+                    scene.options(scene.restore(scene.bucket, Mode.STRICT).files()));
+            assertEquals(scene.blocks().get(1), whole.stats().blocks(), "a restore to the end adds no block");
+            scene.write();
+            scene.backup.copy();
+
+            Restored restored = scene.restore(scene.bucket, new MemoryFileSystem(), then);
+
+            BlockDb db = scene.open(shard, scene.options(restored.files()).withReadOnly(true));
+            assertEquals(
+                    List.of("undecided"),
+                    db.shard().open(db.snapshot()).stream()
+                            .map(OpenPart::transaction)
+                            .toList());
+            assertArrayEquals(new byte[] {1}, db.get(keys.get(0)));
+            assertNull(db.get(keys.get(1)));
+            assertEquals(List.of(), db.verify((done, total, blocks) -> {}).failures());
         }
     }
 

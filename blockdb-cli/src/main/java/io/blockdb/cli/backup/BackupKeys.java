@@ -1,9 +1,15 @@
 package io.blockdb.cli.backup;
 
+import io.blockdb.base.LedgerId;
 import io.blockdb.cli.check.TrustedKeys;
 import io.blockdb.db.BackupEncryption;
 import io.blockdb.db.RestoreReport;
+import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
+import io.blockdb.proof.CheckpointVerifier.RetiredKeyPolicy;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.ProofException;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -11,10 +17,11 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -23,8 +30,8 @@ final class BackupKeys {
     @Option(
             names = "--key",
             paramLabel = "VKEY[,VKEY...]",
-            description = "Verifier key of a signer of the checkpoint, with its retired keys after commas. Give it"
-                    + " once for each signer.")
+            description = "A file from 'key' or 'key list', which covers all shards. Or the verifier key of a signer,"
+                    + " with its retired keys after commas; give that once for each signer.")
     private List<String> signers = List.of();
 
     @Option(
@@ -38,6 +45,31 @@ final class BackupKeys {
             paramLabel = "FILE",
             description = "The key file of an encrypted continuous backup.")
     private @Nullable Path keyFile;
+
+    /** The ledgers whose backup ends before the retired key that has signed it. */
+    private final Set<LedgerId> unproved = new HashSet<>();
+
+    /** A restore asks this only if the backup lacks the blocks for a proof. */
+    private final RetiredKeyPolicy past = new RetiredKeyPolicy() {
+        @Override
+        public boolean leadsTo(Checkpoint checkpoint, KeyEnd end) {
+            return false;
+        }
+
+        @Override
+        public void unproved(Checkpoint checkpoint, String reason) {
+            unproved.add(checkpoint.origin().ledgerId());
+        }
+    };
+
+    /** What the signatures of a ledger leave unproved, in the words of {@code check}. */
+    List<String> unproved(RestoreReport report) {
+        return unproved.contains(report.ledgerId()) ? List.of("retired-key") : List.of();
+    }
+
+    boolean hasSigners() {
+        return !signers.isEmpty();
+    }
 
     boolean hasKeyFile() {
         return keyFile != null;
@@ -63,23 +95,28 @@ final class BackupKeys {
     @Nullable
     CheckpointVerifier verifier() {
         int needed = threshold();
-        return signers.isEmpty() ? null : TrustedKeys.verifier(signers, needed);
+        return signers.isEmpty() ? null : TrustedKeys.verifier(signers, needed).forThePast(past);
     }
 
-    /** A verifier for each ledger that the signers belong to. */
+    /** A verifier for each ledger that the keys belong to. */
     List<CheckpointVerifier> verifiers() {
         int needed = threshold();
-        return signers.stream()
-                .collect(Collectors.groupingBy(
-                        signer -> TrustedKeys.verifier(List.of(signer), 1).origin()))
-                .values()
-                .stream()
-                .map(ofLedger -> TrustedKeys.verifier(ofLedger, needed))
-                .toList();
+        List<CheckpointVerifier> verifiers = new ArrayList<>();
+        if (hasSigners()) {
+            Keyring keyring = TrustedKeys.keyring(signers, needed).forThePast(past);
+            for (LedgerId ledger : keyring.ledgers()) {
+                try {
+                    verifiers.add(keyring.of(ledger));
+                } catch (ProofException e) {
+                    throw new IllegalStateException("a keyring has a verifier for each of its ledgers", e);
+                }
+            }
+        }
+        return verifiers;
     }
 
     /** What the signatures have not proved. Each note comes once, and names its shards unless it is about all. */
-    static List<String> notes(List<RestoreReport> reports) {
+    List<String> notes(List<RestoreReport> reports) {
         Map<String, List<Integer>> found = new LinkedHashMap<>();
         for (int shard = 0; shard < reports.size(); shard++) {
             for (String note : notes(reports.get(shard))) {
@@ -92,13 +129,17 @@ final class BackupKeys {
         return notes;
     }
 
-    private static List<String> notes(RestoreReport report) {
+    private List<String> notes(RestoreReport report) {
         List<String> notes = new ArrayList<>();
         if (report.checkpointSize() == 0) {
             notes.add("the backup has no checkpoint, so no signature was checked");
         } else if (!report.trusted()) {
             notes.add("the signature was checked with the keys that the backup itself lists; use --key to check it"
                     + " with a key that you trust");
+        }
+        if (!unproved(report).isEmpty()) {
+            notes.add("a retired key has signed the backup, which ends before that key does. So nothing proves that it"
+                    + " belongs to the history of the key list");
         }
         if (report.checkpointSize() > 0 && report.checkpointSize() < report.blocks()) {
             notes.add("the newest %s are not covered by the checkpoint"

@@ -27,7 +27,7 @@ record BackupLocation(String text, Path directory) {
 
     /** Whether it is a directory that {@code backup DIR} has written. */
     boolean isCopy() {
-        return !isUrl() && Files.exists(directory.resolve("LOCK"));
+        return !isUrl() && (Files.exists(directory.resolve("LOCK")) || Files.exists(directory.resolve("shard-0/LOCK")));
     }
 
     /** Whether it is a URL, or a directory with a continuous backup. */

@@ -57,7 +57,7 @@ final class BackupNewKeyCommand extends SentenceCommand {
         }
         messages().note("copy " + name + " to another place now: without it, the backup is lost with this machine");
         if (replace) {
-            messages().note("give the file to every member, and start them again");
+            messages().note("only then give the file to every member, and start them again");
         }
         return ExitCode.DONE;
     }

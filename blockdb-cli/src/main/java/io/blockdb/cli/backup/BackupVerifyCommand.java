@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Reads what a restore reads, and checks the hash chain, every value, the restore points, the time",
             "stamps and the newest checkpoint. It needs only the right to read and list, and writes nothing. --key says",
-            "whose signatures count; with shards, give the keys of every shard. Credentials come from",
+            "whose signatures count; the file from 'key' covers all shards. Credentials come from",
             "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, from ~/.aws/credentials, or from a role.",
             "Exit code 1: the backup failed a check.",
             "",
@@ -53,7 +53,8 @@ final class BackupVerifyCommand extends SentenceCommand {
             Column.number("entries", ""),
             Column.number("values_erased", ""),
             Column.number("checkpoint_size", ""),
-            Column.flag("trusted_key", ""));
+            Column.flag("trusted_key", ""),
+            new Column("unproved", "", Column.Kind.OBJECT));
 
     @Parameters(index = "0", paramLabel = "BACKUP", description = "s3://BUCKET/PREFIX, or a directory.")
     private Path backup;
@@ -81,7 +82,7 @@ final class BackupVerifyCommand extends SentenceCommand {
         } else {
             print(bucket, report);
         }
-        BackupKeys.notes(report.ledgers()).forEach(messages()::note);
+        keys.notes(report.ledgers()).forEach(messages()::note);
         if (report.erasedKept() > 0 || report.oldObjects() > 0) {
             messages()
                     .note("an erasure has not reached the backup yet. Erased values in it: " + report.erasedKept()
@@ -120,13 +121,14 @@ final class BackupVerifyCommand extends SentenceCommand {
         }
     }
 
-    private static List<Object> cells(RestoreReport ledger) {
+    private List<Object> cells(RestoreReport ledger) {
         return List.of(
                 ledger.ledgerId().toString(),
                 ledger.blocks(),
                 ledger.entries(),
                 ledger.valuesErased(),
                 ledger.checkpointSize(),
-                ledger.trusted());
+                ledger.trusted(),
+                keys.unproved(ledger));
     }
 }

@@ -47,20 +47,21 @@ import picocli.CommandLine.Parameters;
             "is rebuilt.",
             "",
             "If the backup has no private key (see --with-keys of 'backup'), the new database can be read and",
-            "written, but signs nothing until you give it the key, or add a new one with 'key rotate --lost'.",
+            "written, but signs nothing until 'key load' gives it the key, or 'key rotate --lost' adds a new one.",
             "Exit code 1: the backup failed a check, or the directory is not empty.",
             "",
-            "A backup of a cluster with shards is restored as a whole. With --key, give the keys of every shard.",
+            "A backup of a cluster with shards is restored as a whole. The file from 'key' has the keys of all shards.",
             "",
             "A continuous backup is named as in [backup] url of the server. With --at the new database is",
             "read-only, because a write would fork the ledger. Values that were erased later stay erased.",
             "An interrupted restore continues when you run it again. --salvage and --drop-unsigned list what they",
-            "leave out in LOST.jsonl of the new database.",
+            "leave out in LOST.jsonl of the new database. If the file of --backup-key lacks a newer key, --salvage and",
+            "--at restore what it opens.",
             "",
             "Examples:",
             "  blockdb-cli -d ./noon restore s3://books/blockdb --at 2026-06-30T12:00:00Z",
             "  blockdb-cli -d /var/lib/blockdb restore /mnt/backup/blockdb",
-            "  blockdb-cli -d ./again restore /mnt/backup/blockdb --key \"$(cat blockdb.vkey)\""
+            "  blockdb-cli -d ./again restore /mnt/backup/blockdb --key blockdb.vkey"
         })
 public final class RestoreCommand extends SentenceCommand {
     private static final List<Column> COLUMNS = List.of(
@@ -71,7 +72,8 @@ public final class RestoreCommand extends SentenceCommand {
             Column.number("values_erased", ""),
             Column.number("checkpoint_size", ""),
             Column.flag("trusted_key", ""),
-            Column.flag("with_keys", ""));
+            Column.flag("with_keys", ""),
+            new Column("unproved", "", Column.Kind.OBJECT));
 
     /** What a continuous backup or {@code --drop-unsigned} adds to {@link #COLUMNS}. */
     private static final List<Column> OF_RESULT = List.of(
@@ -80,7 +82,8 @@ public final class RestoreCommand extends SentenceCommand {
             Column.number("later_erasures", ""),
             Column.number("lost_entries", ""),
             Column.number("lost_values", ""),
-            Column.number("damaged_objects", ""));
+            Column.number("damaged_objects", ""),
+            new Column("missing_backup_keys", "", Column.Kind.OBJECT));
 
     @Parameters(index = "0", paramLabel = "BACKUP", description = "The directory of the backup, or s3://BUCKET/PREFIX.")
     private Path backup;
@@ -97,7 +100,10 @@ public final class RestoreCommand extends SentenceCommand {
             description = "Make a copy for a trial. Its server contacts no member, bucket, anchor or signer.")
     private boolean detached;
 
-    @Option(names = "--salvage", description = "Restore what can be proved of a damaged continuous backup.")
+    @Option(
+            names = "--salvage",
+            description =
+                    "Restore what can be proved of a continuous backup that is damaged, or needs a lost backup key.")
     private boolean salvage;
 
     @Option(names = "--drop-unsigned", description = "Leave out the newest blocks if --key has not signed them.")
@@ -171,7 +177,6 @@ public final class RestoreCommand extends SentenceCommand {
             RestoreResult result = restore(
                     directory, bar -> Restore.restoreSigned(from, directory, root().options(), trusted, progress(bar)));
             print(result.report().ledgers(), directory, format, result);
-            printNotes(result, directory);
         } else {
             RestoreReport report = restore(
                     directory, bar -> Restore.restore(from, directory, root().options(), trusted, progress(bar)));
@@ -203,14 +208,13 @@ public final class RestoreCommand extends SentenceCommand {
                         BackupLocation.progress(bar),
                         messages()::note));
         print(result.report().ledgers(), directory, format, result);
-        printNotes(result, directory);
         if (result.isReadOnly() || result.report().unfinished()) {
             messages().note("a server on this directory cannot continue the backup: give it another backup.url");
         }
     }
 
     private RestoreRequest.Mode mode() {
-        if (dropUnsigned && keys.verifiers().isEmpty()) {
+        if (dropUnsigned && !keys.hasSigners()) {
             throw new UsageException("--drop-unsigned needs --key: it says whose signatures count");
         }
         return salvage
@@ -230,6 +234,13 @@ public final class RestoreCommand extends SentenceCommand {
                     .note("values that were erased later stay erased: new blocks at the end repeat "
                             + CountFormat.format(report.laterErasures(), "erasure"));
         }
+        if (!result.missingKeys().isEmpty()) {
+            messages()
+                    .note("the key file lacks the backup key " + String.join(", ", result.missingKeys())
+                            + ", so all that was uploaded with it is missing. That includes later erasures, holds and"
+                            + " revoked rights: an erased value may be back, so repeat them. If you find the newer key"
+                            + " file, restore again");
+        }
         String newest = "the newest restored block is of " + TimeText.of(report.time());
         if (result.isReadOnly()) {
             messages()
@@ -237,7 +248,9 @@ public final class RestoreCommand extends SentenceCommand {
                             + (report.blocksLeftOut() > 0
                                     ? ", and the backup has "
                                             + CountFormat.format(report.blocksLeftOut(), "later block")
-                                    : ", and new blocks record the lost values")
+                                    : result.missingKeys().isEmpty()
+                                            ? ", and new blocks record the lost values"
+                                            : ", and the backup may have later ones")
                             + ". So the database is read-only. To write to it, which forks the ledger, delete "
                             + Text.printable(directory.resolve("PAST").toString()));
         } else {
@@ -263,7 +276,14 @@ public final class RestoreCommand extends SentenceCommand {
             for (int shard = 0; shard < reports.size(); shard++) {
                 print(reports.get(shard), places.apply(shard));
             }
-            if (result != null && result.lostEntries() + result.lostValues() + result.damagedObjects() > 0) {
+            if (result != null && !result.missingKeys().isEmpty()) {
+                out().line("Could not read %s, and lost %s. %s lists them"
+                        .formatted(
+                                CountFormat.format(result.damagedObjects(), "object"),
+                                CountFormat.format(result.lostValues(), "value"),
+                                Text.printable(
+                                        directory.resolve(RestoreResult.LOST).toString())));
+            } else if (result != null && result.lostEntries() + result.lostValues() + result.damagedObjects() > 0) {
                 out().line("Left out %s, lost %s, and found %s. %s lists them"
                         .formatted(
                                 CountFormat.format(result.lostEntries(), "entry"),
@@ -276,18 +296,16 @@ public final class RestoreCommand extends SentenceCommand {
                         + Text.printable(directory.resolve(RestoreResult.LOST).toString()) + " lists them");
             }
         }
-        BackupKeys.notes(reports).forEach(messages()::note);
+        keys.notes(reports).forEach(messages()::note);
+        if (result != null) {
+            printNotes(result, directory);
+        }
         if (reports.size() > 1) {
-            messages()
-                    .note(
-                            "the backup has no private keys: run 'key rotate --lost' on the directory of each shard, or put its key"
-                                    + " in keys/ there, unless a signer has the keys. Then start a server on "
-                                    + Text.printable(directory.toString())
-                                    + " with --shards " + reports.size());
-        } else if (!reports.get(0).withKeys()) {
-            messages()
-                    .note("the backup has no private key: nothing is signed until you put the key in keys/, configure"
-                            + " its signer, or add a new one with 'key rotate --lost'");
+            messages().note("a server on this directory needs --shards " + reports.size());
+        }
+        if (!reports.get(0).withKeys()) {
+            SigningAdvice.of(directory, reports.size(), result != null && result.isReadOnly(), detached)
+                    .forEach(messages()::note);
         }
     }
 
@@ -310,14 +328,15 @@ public final class RestoreCommand extends SentenceCommand {
                     result.report().laterErasures(),
                     result.lostEntries(),
                     result.lostValues(),
-                    result.damagedObjects()));
+                    result.damagedObjects(),
+                    result.missingKeys()));
         }
         try (Rows rows = Rows.object(out(), columns, false)) {
             rows.add(cells.toArray());
         }
     }
 
-    private static List<Object> cells(RestoreReport report, Path directory) {
+    private List<Object> cells(RestoreReport report, Path directory) {
         return List.of(
                 directory.toAbsolutePath().normalize().toString(),
                 report.ledgerId().toString(),
@@ -326,7 +345,8 @@ public final class RestoreCommand extends SentenceCommand {
                 report.valuesErased(),
                 report.checkpointSize(),
                 report.trusted(),
-                report.withKeys());
+                report.withKeys(),
+                keys.unproved(report));
     }
 
     private void print(RestoreReport report, Path directory) throws IOException {

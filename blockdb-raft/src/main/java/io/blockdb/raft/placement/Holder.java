@@ -29,4 +29,11 @@ public interface Holder {
      * @param entries how many entries each shard has
      */
     List<String> brokenTransactions(int shard, List<Long> entries) throws IOException;
+
+    /**
+     * What its replica of a shard has of the first of some transactions, in their order. The caller asks again for the rest.
+     *
+     * @param entries how many entries each shard has
+     */
+    List<TransactionRemains> remains(int shard, List<String> transactions, List<Long> entries) throws IOException;
 }

@@ -48,7 +48,7 @@ abstract class LocalNode implements Node {
     }
 
     @Override
-    public final void checkRoom() throws IOException {
+    public void checkRoom() throws IOException {
         disk.check();
     }
 

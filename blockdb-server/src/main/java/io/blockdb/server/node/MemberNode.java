@@ -1,6 +1,8 @@
 package io.blockdb.server.node;
 
+import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Options;
+import io.blockdb.db.ReadOnlyException;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.MemberRefusedException;
@@ -36,6 +38,10 @@ public final class MemberNode extends ReplicaNode {
 
     private final @Nullable NodeShards shards;
     private final Options options;
+
+    /** Why this server takes no writes until it starts again; empty if it does. */
+    private final String readOnly;
+
     private final @Nullable MemberCertificateLoader certificate;
     private final Thread starting = new Thread(this::enter, "blockdb-member-start");
     private final CompletableFuture<RaftMember> entered = new CompletableFuture<>();
@@ -53,7 +59,7 @@ public final class MemberNode extends ReplicaNode {
     /** The policy of the majority, and the answers that it was worked out from. */
     private record Vote(List<MemberStatus> members, AccessPolicy policy) {}
 
-    private MemberNode(ServerConfig config, Options options) {
+    private MemberNode(ServerConfig config, Options options) throws IOException {
         super(
                 config,
                 new DiskSpaceMonitor(
@@ -63,7 +69,9 @@ public final class MemberNode extends ReplicaNode {
                 options.environment().clock());
         this.shards = config.get(ClusterSettings.SHARDS) > 1 ? new NodeShards(this) : null;
         this.certificate = certificateOf(config);
-        this.options = options.withOpeningCancelled(() -> stopped);
+        String past = MemberFiles.refusalOfPastShards(config.get(DatabaseSettings.DATA_DIR));
+        this.readOnly = past.isEmpty() ? "" : past + ", and start the server again";
+        this.options = (past.isEmpty() ? options : options.withReadOnly(true)).withOpeningCancelled(() -> stopped);
     }
 
     private static @Nullable MemberCertificateLoader certificateOf(ServerConfig config) {
@@ -71,7 +79,7 @@ public final class MemberNode extends ReplicaNode {
     }
 
     /** Starts a member and returns at once. {@link #status} says what it waits for, {@link #awaitOpen} how that ended. */
-    public static MemberNode start(ServerConfig config, Options options) {
+    public static MemberNode start(ServerConfig config, Options options) throws IOException {
         MemberNode node = new MemberNode(config, AgreedClock.install(options));
         node.starting.setDaemon(true);
         node.starting.start();
@@ -153,7 +161,7 @@ public final class MemberNode extends ReplicaNode {
             return "it is stopping. Start it again before you stop another member";
         }
         try {
-            checkRoom();
+            disk().check();
             return certificate == null ? "" : certificate.fault(clock.instant());
         } catch (IOException e) {
             return "its disk has no room for writes. Free some space (" + e.getMessage() + ")";
@@ -230,7 +238,18 @@ public final class MemberNode extends ReplicaNode {
     @Override
     public NodeStatus status() {
         NodeStatus status = super.status();
+        if (!readOnly.isEmpty() && status.healthy()) {
+            return new NodeStatus(NodeStatus.State.READ_ONLY, readOnly);
+        }
         return shards != null && status.healthy() ? new NodeStatus(status.state(), shards.problem()) : status;
+    }
+
+    @Override
+    public void checkRoom() throws IOException {
+        if (!readOnly.isEmpty()) {
+            throw new ReadOnlyException(readOnly, null);
+        }
+        super.checkRoom();
     }
 
     @Override

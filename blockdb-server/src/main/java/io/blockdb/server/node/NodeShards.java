@@ -224,6 +224,11 @@ public final class NodeShards {
         }
 
         @Override
+        public void checkRoom() throws IOException {
+            member.checkRoom();
+        }
+
+        @Override
         public Principals principals() throws UnavailableException {
             return member.principals();
         }

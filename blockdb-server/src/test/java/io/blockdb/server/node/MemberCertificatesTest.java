@@ -65,7 +65,7 @@ class MemberCertificatesTest {
                 "cluster.ca", files.resolve("member.pem").toString()));
     }
 
-    private static MemberNode start(Map<String, String> settings) {
+    private static MemberNode start(Map<String, String> settings) throws IOException {
         ServerConfig config = ServerConfig.of(settings);
         return MemberNode.start(config, config.options());
     }

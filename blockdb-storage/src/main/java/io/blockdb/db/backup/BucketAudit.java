@@ -15,10 +15,18 @@ import io.blockdb.db.backup.BucketFormat.Values;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -45,10 +53,15 @@ public final class BucketAudit implements BucketScanner.Sink {
     /** The point up to which blocks are proved. Null while {@link #lastProved} looks for it. */
     private @Nullable Point goal;
 
-    /** What {@link #lastProved} has found so far, and where it must end. */
-    private @Nullable Point best;
+    /** What {@link #lastProved} has found so far: for the ends of retired keys, the newest point that must lead to them. */
+    private final Map<List<Optional<KeyEnd>>, Point> candidates = new HashMap<>();
 
+    /** As in {@link SignatureAudit}. */
+    private final Set<Checkpoint> proved = new HashSet<>();
+
+    /** Where {@link #lastProved} must end. */
     private Predicate<List<End>> earlyEnough = ends -> true;
+
     private @Nullable Receiver receiver;
 
     public interface Receiver {
@@ -72,6 +85,13 @@ public final class BucketAudit implements BucketScanner.Sink {
         new BucketMark(objects).read();
         this.catalog = new PackCatalog(objects);
         findNewest();
+    }
+
+    /** Begins a second read. It knows which checkpoints this one has proved with the blocks after them. */
+    public BucketAudit again() throws IOException {
+        BucketAudit next = new BucketAudit(objects, trusted, salvage, progress);
+        next.proved.addAll(proved);
+        return next;
     }
 
     /** The point is newer than the listing, so it covers all packs. */
@@ -147,7 +167,11 @@ public final class BucketAudit implements BucketScanner.Sink {
     public Point lastProved(Predicate<List<End>> early) throws IOException {
         earlyEnough = early;
         scan(0, true);
-        Point found = best;
+        Point found = candidates.values().stream()
+                .sorted(Comparator.comparingLong(Point::number).reversed())
+                .filter(point -> inEach(point, BucketLedgerVerifier::accepts).allMatch(accepted -> accepted))
+                .findFirst()
+                .orElse(null);
         if (trusted.isEmpty() && ledgers.size() == 1 && End.blocks(ends()) > 0 && early.test(ends())) {
             Checkpoint signed = found == null ? null : found.shards().get(0).checkpoint();
             return new Point(BucketFormat.PLAIN, 0, 0, 0, List.of(new Shard(ends().get(0), 0, signed)));
@@ -155,9 +179,27 @@ public final class BucketAudit implements BucketScanner.Sink {
         if (found == null) {
             throw new BackupRefusedException(objects.url() + " has no restore point that can be proved"
                     + (trusted.isEmpty() ? "" : " with the given keys")
-                    + (damage.isEmpty() ? "" : ": " + damage.get(0).getMessage()));
+                    + (damage.isEmpty() ? "" : ": " + damage.get(0).getMessage())
+                    + (rotation().isEmpty() ? "" : ". " + rotation()));
         }
         return found;
+    }
+
+    /** After {@link #lastProved}: says so if another key of a ledger has signed the newest point. Otherwise empty. */
+    public String rotation() {
+        Point point = newest;
+        return point == null || point.shards().size() != ledgers.size()
+                ? ""
+                : inEach(point, BucketLedgerVerifier::rotation)
+                        .filter(text -> !text.isEmpty())
+                        .findFirst()
+                        .orElse("");
+    }
+
+    private <T> Stream<T> inEach(Point point, BiFunction<BucketLedgerVerifier, Shard, T> question) {
+        return IntStream.range(0, ledgers.size())
+                .mapToObj(shard ->
+                        question.apply(ledgers.get(shard), point.shards().get(shard)));
     }
 
     /** Sets the point up to which blocks are proved, before the first of them comes. */
@@ -268,10 +310,8 @@ public final class BucketAudit implements BucketScanner.Sink {
         requireAt(point);
         if (goal == null
                 && earlyEnough.test(point.ends())
-                && IntStream.range(0, ledgers.size())
-                        .allMatch(shard ->
-                                ledgers.get(shard).accepts(point.shards().get(shard), trusted))) {
-            best = point;
+                && inEach(point, BucketLedgerVerifier::mayAccept).allMatch(accepted -> accepted)) {
+            candidates.put(inEach(point, BucketLedgerVerifier::endFor).toList(), point);
         }
     }
 
@@ -294,7 +334,9 @@ public final class BucketAudit implements BucketScanner.Sink {
     /** The first object says how many ledgers there are. */
     private void requireShards(int found, String where) throws CorruptionException {
         if (ledgers.isEmpty()) {
-            Stream.generate(BucketLedgerVerifier::new).limit(found).forEach(ledgers::add);
+            Stream.generate(() -> new BucketLedgerVerifier(trusted, proved))
+                    .limit(found)
+                    .forEach(ledgers::add);
         }
         if (found != ledgers.size()) {
             throw new CorruptionException(where, 0, 0, "expected " + ledgers.size() + " ledgers, found " + found);
@@ -307,7 +349,7 @@ public final class BucketAudit implements BucketScanner.Sink {
         List<RestoreReport> reports = new ArrayList<>();
         long kept = 0;
         for (BucketLedgerVerifier ledger : ledgers) {
-            RestoreReport report = ledger.prove(trusted, whole);
+            RestoreReport report = ledger.prove(objects.url(), whole);
             if (report.trusted() && report.checkpointSize() < report.blocks()) {
                 throw new BackupRefusedException(objects.url()
                         + " cannot be proved: the given keys have not signed the blocks "

@@ -11,7 +11,9 @@ import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListMap;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
@@ -21,7 +23,7 @@ import javax.crypto.spec.SecretKeySpec;
  * Encrypts each object, and each part of a pack, with AES-256-GCM. docs/formats.md describes the bytes.
  *
  * <p>A key that is missing or wrong is a {@link BackupRefusedException}. It must never be a {@link CorruptionException},
- * because a writer replaces damaged objects.
+ * because a writer replaces damaged objects. Only a salvage asks for that, with {@link #skipUnopened}.
  *
  * <p>Threading: any thread.
  */
@@ -46,6 +48,11 @@ final class BucketCipher {
     /** Whether the backup is known to be encrypted. Only then is a plain object damage, and no wrong setting. */
     private volatile boolean confirmed;
 
+    /** By the name of an object: the id of the key that it needs and the key file lacks. */
+    private final Map<String, String> unopened = new ConcurrentSkipListMap<>();
+
+    private volatile boolean skipsUnopened;
+
     BucketCipher(BackupEncryption keys, String url) {
         this.keys = keys;
         this.url = url;
@@ -58,6 +65,19 @@ final class BucketCipher {
     /** Notes that the mark calls the backup encrypted. */
     void confirm() {
         confirmed = true;
+    }
+
+    /** As {@link MissingBackupKeys#skip}. */
+    void skipUnopened() {
+        skipsUnopened = true;
+    }
+
+    Map<String, String> unopened() {
+        return unopened;
+    }
+
+    static CorruptionException unopened(String name, String keyId) {
+        return new CorruptionException(name, 0, 0, "the object needs the backup key " + keyId);
     }
 
     /** @param part its number in a pack, or 0 */
@@ -102,7 +122,8 @@ final class BucketCipher {
         String id = HexFormat.of().formatHex(object, ID_AT, SALT_AT);
         byte[] key = keys.derive(id, Arrays.copyOfRange(object, SALT_AT, HEAD_LENGTH));
         if (key == null) {
-            throw lacksKey(name + " needs the key " + id);
+            unopened.put(name, id);
+            throw skipsUnopened ? unopened(name, id) : lacksKey(name + " needs the key " + id);
         }
         int body = object.length - LENGTH_MIN;
         if (body % (SEGMENT_LENGTH + TAG_LENGTH) >= SEGMENT_LENGTH) {

@@ -3,6 +3,7 @@ package io.blockdb.db.backup;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
+import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.db.backup.BucketFormat.End;
 import io.blockdb.db.backup.BucketFormat.Values;
@@ -13,16 +14,17 @@ import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.StoredValue;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,13 +35,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BucketLedgerVerifier {
     private final MerkleTree tree = new MerkleTree();
-    private final Map<String, VerifierKey> keys = new LinkedHashMap<>();
+    private final List<CheckpointVerifier> trusted;
+    private final SignatureAudit signatures;
     private final BucketErasures erasures = new BucketErasures();
     private End end = End.NONE;
     private @Nullable LedgerId id;
     private long erased;
     private @Nullable Checkpoint checkpoint;
     private @Nullable Hash signedRoot;
+
+    /**
+     * @param trusted a verifier for each ledger, or none
+     * @param proved as in {@link SignatureAudit}
+     */
+    BucketLedgerVerifier(List<CheckpointVerifier> trusted, Set<Checkpoint> proved) {
+        this.trusted = trusted;
+        this.signatures = new SignatureAudit(trusted, proved);
+    }
 
     /** Names the checkpoint that {@link #prove} checks, before its last block has passed. */
     void expect(@Nullable Checkpoint newest) {
@@ -80,10 +92,11 @@ public final class BucketLedgerVerifier {
                 named.add(KeysTable.parse(value.value()).key());
             }
         }
-        named.forEach(key -> keys.put(key.keyId(), key));
+        named.forEach(key -> signatures.named(key, block.header().height()));
         id = block.header().ledgerId();
         end = End.after(block);
         tree.append(block.hash());
+        signatures.grown(tree);
         noteRoot();
         erased += erasures.add(List.of(block), values);
     }
@@ -111,17 +124,47 @@ public final class BucketLedgerVerifier {
                         || (signed.treeSize() == tree.size() && signed.root().equals(tree.root())));
     }
 
-    /** Whether a restore may end at a point that {@link #isAt} has confirmed. */
-    boolean accepts(BucketFormat.Shard point, List<CheckpointVerifier> trusted) {
+    /** Whether a restore may perhaps end at a point that {@link #isAt} has confirmed. Later blocks may decide that. */
+    boolean mayAccept(BucketFormat.Shard point) {
         Checkpoint signed = point.checkpoint();
         if (trusted.isEmpty()) {
-            return signed == null || signatureProblem(signed, null) == null;
+            return signed == null || CheckpointSignatures.problem(signed, signatures.keys()) == null;
         }
-        CheckpointVerifier verifier = verifierIn(trusted);
-        return signed != null && verifier != null && point.isSigned() && signatureProblem(signed, verifier) == null;
+        CheckpointVerifier verifier = verifier();
+        return signed != null && verifier != null && point.isSigned() && SignatureAudit.mayAccept(signed, verifier);
     }
 
-    private @Nullable CheckpointVerifier verifierIn(List<CheckpointVerifier> trusted) {
+    /** The end of a retired key that decides about such a point, if there is one. */
+    Optional<KeyEnd> endFor(BucketFormat.Shard point) {
+        Checkpoint signed = point.checkpoint();
+        CheckpointVerifier verifier = verifier();
+        return Optional.ofNullable(signed == null || verifier == null ? null : SignatureAudit.endFor(signed, verifier));
+    }
+
+    /** The decision after {@link #mayAccept}, once all blocks have passed. */
+    boolean accepts(BucketFormat.Shard point) {
+        Checkpoint signed = point.checkpoint();
+        CheckpointVerifier verifier = verifier();
+        try {
+            if (signed != null && verifier != null) {
+                signatures.verify(signed, verifier);
+            }
+            return true;
+        } catch (ProofException e) {
+            return false;
+        }
+    }
+
+    /** As {@link SignatureAudit#rotation}, if the trusted keys do not prove a point. */
+    String rotation(BucketFormat.Shard point) {
+        Checkpoint signed = point.checkpoint();
+        CheckpointVerifier verifier = verifier();
+        return signed == null || verifier == null || SignatureAudit.mayAccept(signed, verifier)
+                ? ""
+                : signatures.rotation(signed, verifier);
+    }
+
+    private @Nullable CheckpointVerifier verifier() {
         return trusted.stream()
                 .filter(each -> Objects.equals(each.origin().ledgerId(), id))
                 .findAny()
@@ -131,24 +174,42 @@ public final class BucketLedgerVerifier {
     /**
      * Checks the expected checkpoint.
      *
-     * @param trusted a verifier for each ledger, or none
+     * @param url names the backup
      * @param whole whether an erasure must explain each missing value
+     * @throws BackupRefusedException if the backup is intact, but the trusted keys do not prove it
      */
-    RestoreReport prove(List<CheckpointVerifier> trusted, boolean whole) throws CorruptionException {
+    RestoreReport prove(String url, boolean whole) throws IOException {
         LedgerId ledger = Objects.requireNonNull(id);
-        CheckpointVerifier verifier = verifierIn(trusted);
-        String problem = verifier == null && !trusted.isEmpty() ? "no key was given for it" : problem(verifier, whole);
+        CheckpointVerifier verifier = verifier();
+        String where = url + " cannot be proved: ledger " + ledger + ": ";
+        if (verifier == null && !trusted.isEmpty()) {
+            throw new BackupRefusedException(
+                    where + "no key was given for it. Give --key the file from 'key', which has all shards");
+        }
+        String problem = problem(verifier, whole);
         if (problem != null) {
             throw new CorruptionException("points/", 0, 0, "ledger " + ledger + ": " + problem);
+        }
+        Checkpoint signed = checkpoint;
+        if (verifier != null && signed != null) {
+            try {
+                signatures.verify(signed, verifier);
+            } catch (ProofException e) {
+                String rotation = signatures.rotation(signed, verifier);
+                String dropping = "'restore --drop-unsigned' ends at the last restore point that the given keys prove,"
+                        + " if there is one";
+                throw new BackupRefusedException(
+                        where + e.getMessage() + ". " + (rotation.isEmpty() ? dropping : rotation), e);
+            }
         }
         return new RestoreReport(
                 ledger,
                 end.blocks(),
                 end.entries(),
                 erased,
-                checkpoint == null ? 0 : checkpoint.treeSize(),
+                signed == null ? 0 : signed.treeSize(),
                 verifier != null,
-                List.copyOf(keys.values()),
+                signatures.keys(),
                 false);
     }
 
@@ -164,18 +225,6 @@ public final class BucketLedgerVerifier {
             return "the checkpoint says that the root of " + signed.treeSize() + " blocks of ledger "
                     + signed.origin().ledgerId() + " is " + signed.root() + ", found " + signedRoot;
         }
-        return signatureProblem(signed, verifier);
-    }
-
-    private @Nullable String signatureProblem(Checkpoint signed, @Nullable CheckpointVerifier verifier) {
-        if (verifier == null) {
-            return CheckpointSignatures.problem(signed, List.copyOf(keys.values()));
-        }
-        try {
-            verifier.verify(signed);
-            return null;
-        } catch (ProofException e) {
-            return e.getMessage();
-        }
+        return verifier == null ? CheckpointSignatures.problem(signed, signatures.keys()) : null;
     }
 }

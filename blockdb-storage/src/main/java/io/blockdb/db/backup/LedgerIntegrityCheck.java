@@ -13,9 +13,7 @@ import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -28,13 +26,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LedgerIntegrityCheck {
     private final MerkleTree tree = new MerkleTree();
-    private final Map<String, VerifierKey> keys = new LinkedHashMap<>();
+    private final SignatureAudit signatures;
     private final MissingValueCheck values = new MissingValueCheck();
     private final long treeSize;
     private @Nullable Hash root;
 
     /** @param treeSize size of the tree for {@link #root} */
     public LedgerIntegrityCheck(long treeSize) {
+        this(treeSize, new SignatureAudit(List.of()));
+    }
+
+    /** @param signatures gets the keys and the roots */
+    public LedgerIntegrityCheck(long treeSize, SignatureAudit signatures) {
+        this.signatures = signatures;
         this.treeSize = treeSize;
         this.root = treeSize == 0 ? MerkleTree.EMPTY_ROOT : null;
     }
@@ -59,6 +63,7 @@ public final class LedgerIntegrityCheck {
                     key(block, i);
                 }
                 tree.append(block.hash());
+                signatures.grown(tree);
                 if (tree.size() == treeSize) {
                     root = tree.root();
                 }
@@ -83,7 +88,7 @@ public final class LedgerIntegrityCheck {
         EntryLeaf leaf = block.leaf(index);
         if (leaf.kind() == EntryLeaf.KIND_PUT && leaf.table().equals(SystemTables.KEYS)) {
             VerifierKey key = KeysTable.parse(block.value(index).value()).key();
-            keys.put(key.keyId(), key);
+            signatures.named(key, block.header().height());
         }
     }
 
@@ -94,7 +99,7 @@ public final class LedgerIntegrityCheck {
 
     /** The keys that the ledger names, including retired ones. */
     public List<VerifierKey> keys() {
-        return List.copyOf(keys.values());
+        return signatures.keys();
     }
 
     /** Number of erased values. Opening the database overwrites those that still exist. */

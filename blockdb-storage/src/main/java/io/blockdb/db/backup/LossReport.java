@@ -18,6 +18,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,8 +130,8 @@ public final class LossReport implements Closeable {
         return values;
     }
 
-    public RestoreResult result(BucketReport report) {
-        return new RestoreResult(report, entries, values, objects);
+    public RestoreResult result(BucketReport report, List<String> missingKeys) {
+        return new RestoreResult(report, entries, values, objects, missingKeys);
     }
 
     @Override

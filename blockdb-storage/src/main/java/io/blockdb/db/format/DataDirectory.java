@@ -189,18 +189,23 @@ public final class DataDirectory implements Closeable {
     }
 
     private static void refuseIfPast(FileSystem fileSystem, Path root) throws IOException {
+        String refusal = refusalOfPast(fileSystem, root);
+        if (!refusal.isEmpty()) {
+            throw new FileSystemException(root.toString(), null, refusal);
+        }
+    }
+
+    /** Why a restore to the past takes no writes, and what to do; empty for any other directory. */
+    public static String refusalOfPast(FileSystem fileSystem, Path root) throws IOException {
         Path parent = root.toAbsolutePath().normalize().getParent();
         Path mark = parent != null && parent.endsWith("shards") && fileSystem.exists(parent.resolveSibling(PAST))
                 ? parent.resolveSibling(PAST)
                 : root.resolve(PAST);
-        if (fileSystem.exists(mark)) {
-            throw new FileSystemException(
-                    root.toString(),
-                    null,
-                    "the database was restored to the past, and is read-only. A write would fork the ledger: later"
-                            + " receipts, checkpoints, anchors and witnesses would contradict it. To accept that, delete "
-                            + mark);
-        }
+        return fileSystem.exists(mark)
+                ? "the database was restored to the past, and is read-only. A write would fork the ledger: later"
+                        + " receipts, checkpoints, anchors and witnesses would contradict it. To accept that, delete "
+                        + mark
+                : "";
     }
 
     private static boolean isInitialized(FileSystem fileSystem, Path root) throws IOException {

@@ -12,6 +12,7 @@ import io.blockdb.db.backup.Backup;
 import io.blockdb.db.backup.BucketFormat.End;
 import io.blockdb.db.backup.LedgerIntegrityCheck;
 import io.blockdb.db.backup.LossReport;
+import io.blockdb.db.backup.SignatureAudit;
 import io.blockdb.db.backup.TimeStampCopier;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.BackupFormat;
@@ -252,12 +253,14 @@ public final class BackupRestore {
             @Nullable Checkpoint checkpoint,
             End end)
             throws IOException {
-        LedgerIntegrityCheck proof = new LedgerIntegrityCheck(checkpoint == null ? 0 : checkpoint.treeSize());
+        SignatureAudit signatures = new SignatureAudit(trusted == null ? List.of() : List.of(trusted));
+        LedgerIntegrityCheck proof =
+                new LedgerIntegrityCheck(checkpoint == null ? 0 : checkpoint.treeSize(), signatures);
         try (Ledger ledger = read(to, LedgerCopy.recorded(fileSystem, to.ledger()))) {
             proof.run(ledger, this::progress);
         }
         if (checkpoint != null) {
-            check(from.root(), checkpoint, proof, content);
+            check(from.root(), checkpoint, proof, signatures, content);
             copies.write(AnchorFormat.signed(checkpoint), to.keys().resolve(AnchorFormat.FILE_NAME));
         }
         if (content.keys()) {
@@ -289,7 +292,12 @@ public final class BackupRestore {
         progress.done(bytesDone += bytes, bytesTotal);
     }
 
-    private void check(Path root, Checkpoint checkpoint, LedgerIntegrityCheck proof, BackupFormat.Content content)
+    private void check(
+            Path root,
+            Checkpoint checkpoint,
+            LedgerIntegrityCheck proof,
+            SignatureAudit signatures,
+            BackupFormat.Content content)
             throws BackupRefusedException {
         String where = root + " cannot be proved: ";
         if (!checkpoint.origin().ledgerId().equals(content.ledgerId())) {
@@ -302,12 +310,14 @@ public final class BackupRestore {
                     + (proof.root() == null ? "only " + content.head().blocks() + " blocks" : proof.root()));
         }
         CheckpointVerifier verifier = trusted;
-        try {
-            if (verifier != null) {
-                verifier.verify(checkpoint);
+        if (verifier != null) {
+            try {
+                signatures.verify(checkpoint, verifier);
+            } catch (ProofException e) {
+                String rotation = signatures.rotation(checkpoint, verifier);
+                throw new BackupRefusedException(
+                        where + e.getMessage() + (rotation.isEmpty() ? "" : ". " + rotation), e);
             }
-        } catch (ProofException e) {
-            throw new BackupRefusedException(where + e.getMessage(), e);
         }
         String problem = verifier == null ? CheckpointSignatures.problem(checkpoint, proof.keys()) : null;
         if (problem != null) {

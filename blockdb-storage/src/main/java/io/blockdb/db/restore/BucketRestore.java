@@ -4,6 +4,7 @@ import static io.blockdb.db.backup.BucketFormat.LENGTH_MAX;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerId;
 import io.blockdb.base.TimeText;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.db.BackupRefusedException;
@@ -21,6 +22,7 @@ import io.blockdb.db.backup.BucketFormat.Point;
 import io.blockdb.db.backup.BucketFormat.Values;
 import io.blockdb.db.backup.BucketObjects;
 import io.blockdb.db.backup.LossReport;
+import io.blockdb.db.backup.MissingBackupKeys;
 import io.blockdb.db.backup.PackCatalog;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
@@ -36,6 +38,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -55,12 +58,14 @@ public final class BucketRestore implements BucketAudit.Receiver {
     private static final int SAVE_BYTES = 8 << 20;
 
     private final BucketObjects objects;
+    private final MissingBackupKeys missingKeys;
     private final RestoreRequest request;
     private final RestoreTarget target;
     private final Path temporary;
     private final Options options;
     private final FileSystem fileSystem;
     private final Opener opener;
+    private final Consumer<String> notes;
     private final List<LedgerRestoreWriter> ledgers = new ArrayList<>();
 
     /** By shard: a restore must end with at most this many entries, because a later transaction could not end. */
@@ -68,6 +73,9 @@ public final class BucketRestore implements BucketAudit.Receiver {
 
     /** By shard: the end of the last block that is proved or listed as lost. */
     private final List<End> listed = new ArrayList<>();
+
+    /** That of the request. A restore to the past becomes a salvage if newer objects need a missing key. */
+    private RestoreRequest.Mode mode;
 
     private @Nullable LossReport losses;
 
@@ -85,24 +93,35 @@ public final class BucketRestore implements BucketAudit.Receiver {
      */
     public record ShardState(@Nullable ShardLayout layout, List<OpenPart> parts) {}
 
-    /** Opens a restored ledger once, which builds its index and overwrites erased values. */
-    @FunctionalInterface
+    /** What needs the restored ledgers as databases. */
     public interface Opener {
+        /** Opens one, which builds its index and overwrites erased values. */
         ShardState openAndClose(Path directory, Options options) throws IOException;
+
+        /** Ends the open parts of a shard whose transactions have ended in their home. */
+        void endDecidedParts(Path shard, Path home, Options options) throws IOException;
     }
 
     public BucketRestore(
-            BucketObjects objects, RestoreRequest request, Path directory, Options options, Opener opener) {
+            BucketObjects objects,
+            RestoreRequest request,
+            Path directory,
+            Options options,
+            Opener opener,
+            Consumer<String> notes) {
         this.objects = objects;
         this.fileSystem = options.environment().fileSystem();
         this.target = new RestoreTarget(fileSystem, directory);
         this.temporary = target.temporary();
+        this.missingKeys = new MissingBackupKeys(objects);
         this.request = request;
+        this.mode = request.mode();
         this.options = options.withReadOnly(false)
                 .withCreateIfMissing(false)
                 .withCheckpointAtClose(false)
                 .withAnchorPath(null);
         this.opener = opener;
+        this.notes = notes;
     }
 
     /** As {@code ContinuousBackup.restore}. */
@@ -111,16 +130,17 @@ public final class BucketRestore implements BucketAudit.Receiver {
         if (isSalvage()) {
             objects.skipUnreadable();
         }
-        RestoreResult result = null;
-        for (long first = readProgress(); result == null; first = 0) {
-            try {
-                result = attempt(first, progress);
-            } catch (CorruptionException e) {
-                if (first == 0) {
-                    delete(PROGRESS);
-                    throw BucketAudit.refused(objects, e);
-                }
+        RestoreResult result;
+        try {
+            result = restoreFrom(readProgress(), progress);
+        } catch (BackupRefusedException e) {
+            boolean takesPart = isSalvage() || request.height() != null || request.time() != null;
+            if (!takesPart || !missingKeys.leaveBeginning()) {
+                throw missingKeys.advise(e);
             }
+            missingKeys.skip();
+            mode = RestoreRequest.Mode.SALVAGE;
+            result = restoreFrom(0, progress);
         }
         if (result.isReadOnly()) {
             DataDirectory.markAsPast(fileSystem, temporary);
@@ -131,12 +151,28 @@ public final class BucketRestore implements BucketAudit.Receiver {
         return result;
     }
 
+    /** @param steps how many an interrupted run has restored */
+    private RestoreResult restoreFrom(long steps, CopyProgress progress) throws IOException {
+        RestoreResult result = null;
+        for (long first = steps; result == null; first = 0) {
+            try {
+                result = attempt(first, progress);
+            } catch (CorruptionException e) {
+                if (first == 0) {
+                    delete(PROGRESS);
+                    throw BucketAudit.refused(objects, e);
+                }
+            }
+        }
+        return result;
+    }
+
     private boolean isStrict() {
-        return request.mode() == RestoreRequest.Mode.STRICT;
+        return mode == RestoreRequest.Mode.STRICT;
     }
 
     private boolean isSalvage() {
-        return request.mode() == RestoreRequest.Mode.SALVAGE;
+        return mode == RestoreRequest.Mode.SALVAGE;
     }
 
     private Path place(int shard) {
@@ -150,7 +186,11 @@ public final class BucketRestore implements BucketAudit.Receiver {
         if (!isStrict()) {
             target.create();
             proved = audit.lastProved(this::canEnd);
-            audit = new BucketAudit(objects, request.trusted(), isSalvage(), progress);
+            if (!audit.rotation().isEmpty()) {
+                notes.accept("the newest blocks are left out, because another key has signed them. That is a rotation"
+                        + " or a forgery. " + audit.rotation());
+            }
+            audit = audit.again();
         }
         Point goal = proved != null ? proved : Objects.requireNonNull(audit.newest());
         Point cut = cutAt(audit.catalog(), goal);
@@ -158,18 +198,44 @@ public final class BucketRestore implements BucketAudit.Receiver {
         try (LossReport lost = new LossReport(fileSystem, temporary)) {
             losses = lost;
             BucketReport report = copy(audit, first, goal, cut, lost);
+            List<ShardState> states = new ArrayList<>();
             for (int shard = 0; shard < ledgers.size(); shard++) {
-                if (!check(opener.openAndClose(place(shard), options), shard, report.ledgers())) {
+                states.add(opener.openAndClose(place(shard), options));
+                if (!check(states.get(shard), shard, report.ledgers())) {
                     return null;
                 }
             }
             List<CorruptionException> damage = new ArrayList<>(audit.damage());
+            damage.removeIf(missingKeys::explain);
+            if (mode != request.mode() && !damage.isEmpty()) {
+                throw damage.get(0); // Only a missing key was to be passed over.
+            }
             damage.addAll(BucketFiles.read(
                     objects, report.ledgers(), Buckets.directory(options.environment(), temporary)::put));
+            damage.removeIf(missingKeys::explain);
+            damage.addAll(missingKeys.unopened());
             for (CorruptionException object : damage) {
                 lost.object(object);
             }
-            return lost.result(report);
+            RestoreResult result = lost.result(report, missingKeys.ids());
+            if (result.isReadOnly()) {
+                endDecidedParts(states);
+            }
+            return result;
+        }
+    }
+
+    /** A read of a locked key ends the part first if its home has decided. In a read-only database it could not. */
+    private void endDecidedParts(List<ShardState> states) throws IOException {
+        for (int shard = 0; shard < states.size(); shard++) {
+            ShardState state = states.get(shard);
+            for (LedgerId home :
+                    state.parts().stream().map(OpenPart::home).distinct().toList()) {
+                opener.endDecidedParts(
+                        place(shard),
+                        place(Objects.requireNonNull(state.layout()).shardOf(home)),
+                        options);
+            }
         }
     }
 
@@ -245,8 +311,9 @@ public final class BucketRestore implements BucketAudit.Receiver {
         if (goal.shards().size() == 1) {
             long last = goal.ends().get(0).blocks() - 1;
             if (height != null && (height < 0 || height > last)) {
-                throw new IllegalArgumentException(
-                        objects.url() + " has no block " + height + ": its newest is " + last);
+                throw new IllegalArgumentException(objects.url() + " has no block " + height
+                        + (missingKeys.ids().isEmpty() ? "" : " that this backup key opens")
+                        + ": its newest is " + last);
             }
             return null;
         }

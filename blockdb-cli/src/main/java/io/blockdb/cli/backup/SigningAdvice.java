@@ -1,0 +1,37 @@
+package io.blockdb.cli.backup;
+
+import io.blockdb.db.MemberFiles;
+import io.blockdb.text.Text;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** What makes a restored database sign again. {@code DisasterTest} runs the commands in these sentences. */
+final class SigningAdvice {
+    private SigningAdvice() {}
+
+    /** For a directory that a restore has filled from a backup without private keys. */
+    static List<String> of(Path directory, int shards, boolean readOnly, boolean detached) throws IOException {
+        String path = Text.printable(directory.toString());
+        String here = "blockdb-cli -d " + (path.contains(" ") ? '"' + path + '"' : path);
+        String lacks = "the backup has no private key, so nothing new is signed. "
+                + (readOnly ? "That matters only after you have deleted PAST. " : "");
+        if (detached) {
+            return List.of(lacks + "Do not give this copy the real key. If it needs receipts, run '" + here
+                    + " key rotate --lost'");
+        }
+        String saved = lacks + "Put the saved keys back with '" + here + " key load FOLDER', or configure the signer";
+        if (shards == 1 && !MemberFiles.namesMembers(directory)) {
+            return List.of(
+                    saved,
+                    "if the key is lost, run '" + here + " key rotate --lost', and give everybody the output of '"
+                            + here + " key'");
+        }
+        // A new key is a write. The survivors may have other blocks at its height, and would refuse this server.
+        return List.of(
+                saved,
+                "if the keys are lost, first start the server together with all members that are left. Only then run"
+                        + " 'blockdb-cli --url URL key rotate --lost', and give everybody the output of 'blockdb-cli"
+                        + " --url URL key'");
+    }
+}

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RecipientId;
@@ -19,11 +21,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.ratis.metrics.MetricRegistries;
+import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -43,12 +49,19 @@ final class ReplicationGroupTest {
         volatile Thread appending;
         final CompletableFuture<Boolean> begun = new CompletableFuture<>();
         final CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+        volatile CompletableFuture<Boolean> mayTakeSnapshot = CompletableFuture.completedFuture(true);
 
         @Override
         public void initialize(RaftServer server, RaftGroupId id, RaftStorage storage) throws IOException {
             super.initialize(server, id, storage);
             begun.complete(true);
             mayEnd.join();
+        }
+
+        @Override
+        public long takeSnapshot() {
+            mayTakeSnapshot.join();
+            return getLastAppliedTermIndex().getIndex();
         }
 
         @Override
@@ -85,6 +98,7 @@ final class ReplicationGroupTest {
     @AfterEach
     void stop() throws Exception {
         start.mayEnd.complete(true);
+        start.mayTakeSnapshot.complete(true);
         entering.get();
         server.close();
         channels.close();
@@ -127,6 +141,30 @@ final class ReplicationGroupTest {
         group.prepareClosing();
 
         assertFalse(evicting.isAlive());
+    }
+
+    @Test
+    void theTimerOfAnEarlierPurgeDoesNotEndTheNextOne() throws Exception {
+        start.mayEnd.complete(true);
+        entering.get();
+        await(
+                "the member leads",
+                () -> group.leads() && group.division().getInfo().getLastAppliedIndex() >= 0);
+        long timeoutMillis = 1000;
+        // A busy machine may let this request itself time out.
+        server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(
+                        ClientId.randomId(), server.getId(), id, 0, timeoutMillis, 1))
+                .exceptionally(timeout -> null)
+                .join();
+        start.mayTakeSnapshot = new CompletableFuture<>();
+        group.submit(new byte[1]);
+
+        FutureTask<Boolean> purge = task(group::compactLog);
+        new Thread(purge).start();
+
+        assertThrows(TimeoutException.class, () -> purge.get(2 * timeoutMillis, TimeUnit.MILLISECONDS));
+        start.mayTakeSnapshot.complete(true);
+        assertTrue(purge.get());
     }
 
     @Test

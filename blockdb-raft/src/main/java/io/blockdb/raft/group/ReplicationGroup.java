@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
@@ -24,6 +25,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.protocol.exceptions.TimeoutIOException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
@@ -439,8 +441,19 @@ public final class ReplicationGroup {
 
     /** Syncs the ledger as far as the log was applied, and lets Ratis delete what comes before. */
     public void compactLog() throws IOException {
-        check(server().snapshotManagement(SnapshotManagementRequest.newCreate(
-                client, server().getId(), require(), calls.incrementAndGet(), CHANGE_TIMEOUT_MILLIS, 1)));
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_TIMEOUT_MILLIS);
+        while (true) {
+            try {
+                check(server().snapshotManagement(SnapshotManagementRequest.newCreate(
+                        client, server().getId(), require(), calls.incrementAndGet(), CHANGE_TIMEOUT_MILLIS, 1)));
+                return;
+            } catch (TimeoutIOException timeout) {
+                // Ratis never cancels the timer of a request. It ends whichever request is waiting then.
+                if (System.nanoTime() - end >= 0) {
+                    throw timeout;
+                }
+            }
+        }
     }
 
     private static void check(RaftClientReply reply) throws IOException {

@@ -26,7 +26,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +41,7 @@ class AgeingTest {
     private static final Path COPY = Path.of("/copy");
     private static final TableName NEW = TableName.of("new");
 
-    /** The cost of a day is the sum of so many, because some days have a compaction and others have none. */
+    /** The cost of a day is the sum of this many, because some days have a compaction and others have none. */
     private static final int COUNTED_DAYS = 4;
 
     /** Trees and levels get deeper. Work that grows with the age grows tenfold. */
@@ -54,7 +56,7 @@ class AgeingTest {
      * What an operation has counted.
      *
      * @param bytesRead from the ledger
-     * @param bytesAllocated on the heap by the calling thread. It also stands for the pages of mapped files, which are copied
+     * @param bytesAllocated on the heap. It also stands for the pages of mapped files, which are copied
      * @param fileOperations all but reads
      * @param requests to the bucket. As in S3, a listing takes one for each thousand names
      */
@@ -82,14 +84,24 @@ class AgeingTest {
     /** @param heap what the open database holds after the ordinary operations, besides the caches that it can give up */
     private record Costs(Map<String, Cost> ordinary, Map<String, Cost> ofWholeLedger, long heap) {}
 
-    /** Counts the work of the calling thread, because nobody knows when the background runs. */
+    /**
+     * Counts some work. On the ledger's own files only the calling thread counts, because nobody knows when the background runs.
+     * On the files of a copy all threads count. The work opens and closes that copy, and closing does what the background has left.
+     */
     private static Cost count(AgedLedger ledger, MemoryFileSystem files, Work work) throws IOException {
         Thread caller = Thread.currentThread();
         AtomicLong operations = new AtomicLong();
         AtomicLong requests = new AtomicLong();
+        // The threads of a copy end with it, so their allocations are read at each of their file operations.
+        Map<Thread, LongSummaryStatistics> others = new ConcurrentHashMap<>();
+        boolean isCopy = !files.equals(ledger.files);
         files.failWhen((operation, path, number) -> {
-            boolean counts = Thread.currentThread().equals(caller) && operation != MemoryFileSystem.Operation.READ;
-            operations.addAndGet(counts ? 1 : 0);
+            boolean isCaller = Thread.currentThread().equals(caller);
+            if (isCopy && !isCaller) {
+                others.computeIfAbsent(Thread.currentThread(), thread -> new LongSummaryStatistics())
+                        .accept(THREADS.getCurrentThreadAllocatedBytes());
+            }
+            operations.addAndGet((isCaller || isCopy) && operation != MemoryFileSystem.Operation.READ ? 1 : 0);
             return false;
         });
         ledger.bucket.hook((verb, name) -> requests.incrementAndGet());
@@ -101,7 +113,10 @@ class AgeingTest {
         files.clearFaults();
         return new Cost(
                 ledger.files.segmentBytesReadHere() - read,
-                allocated,
+                allocated
+                        + others.values().stream()
+                                .mapToLong(seen -> seen.getMax() - seen.getMin())
+                                .sum(),
                 operations.get(),
                 requests.get() + (ledger.bucket.listed.get() - listed) / 1000);
     }

@@ -2,6 +2,9 @@ package io.blockdb.cli;
 
 import static io.blockdb.cli.OldDatabase.addPrincipals;
 import static io.blockdb.cli.OldDatabase.admin;
+import static io.blockdb.cli.OldDatabase.assertContains;
+import static io.blockdb.cli.OldDatabase.assertProtectsAsTheOldOne;
+import static io.blockdb.cli.OldDatabase.assertRefused;
 import static io.blockdb.cli.OldDatabase.client;
 import static io.blockdb.cli.OldDatabase.erase;
 import static io.blockdb.cli.OldDatabase.field;
@@ -11,7 +14,6 @@ import static io.blockdb.cli.OldDatabase.serve;
 import static io.blockdb.cli.OldDatabase.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -71,15 +73,6 @@ class NewDatabaseTest {
         assertContains(ok(old, "export --definitions -o " + exported), ", with " + CARRIED + "\n");
     }
 
-    private static void assertContains(String text, String part) {
-        assertTrue(text.contains(part), text);
-    }
-
-    private static void assertRefused(Result result, int exit, String why) {
-        assertContains(result.err(), why);
-        assertEquals(exit, result.exit(), result.err());
-    }
-
     private CliHarness directory(String name) {
         return new CliHarness(temp.resolve(name));
     }
@@ -103,23 +96,6 @@ class NewDatabaseTest {
         String blocks = ok(cli, "checkpoint");
         assertRefused(run(cli, command), exit, why);
         assertEquals(blocks, ok(cli, "checkpoint"));
-    }
-
-    /** Erases what the old database lets an admin erase, and fails to erase all else. */
-    private static void assertProtectsAsTheOldOne(CliHarness cli) {
-        assertRefused(erase(cli, "invoices", "i1"), 1, "10y");
-        assertRefused(erase(cli, "people", "ada/1"), 1, "case-17");
-        for (String permanent : List.of("visits v1", "visits v2", "frozen f2", "late l1", "notes n1")) {
-            String[] record = permanent.split(" ", -1);
-            assertRefused(erase(cli, record[0], record[1]), 1, "erasable");
-        }
-        for (String erasable : List.of("people bob/1", "visits v3", "frozen f1", "late l2")) {
-            String[] record = erasable.split(" ", -1);
-            Result erased = erase(cli, record[0], record[1]);
-            assertEquals(0, erased.exit(), erasable + erased.err());
-        }
-        assertRefused(run(cli, "put p3 {\"amount\":-1} -t payments"), 1, "requires amount >= 0");
-        assertRefused(run(cli, "put n2 plain -t notes"), 1, "implicit tables are off");
     }
 
     @Test
@@ -531,102 +507,6 @@ class NewDatabaseTest {
         assertEquals(
                 Files.getPosixFilePermissions(Files.createFile(temp.resolve("usual"))),
                 Files.getPosixFilePermissions(plain));
-    }
-
-    /** The recipe of the manual, between servers. */
-    private void continueBetween(int oldShards, int newShards) throws IOException {
-        CliHarness from = directory("from");
-        CliHarness to = directory("to");
-        String fromToken = admin(from);
-        String toToken = admin(to);
-        try (Server fromServer = serve(from, oldShards);
-                Server toServer = serve(to, newShards)) {
-            CliHarness before = client(fromServer, fromToken);
-            CliHarness next = client(toServer, toToken);
-            OldDatabase.live(before);
-            addPrincipals(next);
-            String sequence = field(ok(before, "get i1 -t invoices -o json"), "sequence_number");
-            String receipt = ok(before, "receipt i1 -t invoices --sequence " + sequence);
-            List<String> open = state(before);
-            Path file = temp.resolve("move.jsonl.gz");
-            assertContains(run(before, "export --definitions").err(), "1 principal can still write here (billing)");
-
-            String billing = ok(before, "auth token create billing").strip();
-            String closed = Instant.now().toString();
-            ok(before, "auth revoke billing --role writer --table invoices");
-            assertEquals(
-                    1,
-                    run(client(fromServer, billing), "put i2 {\"amount\":2} -t invoices")
-                            .exit());
-            Result export = run(before, "export --definitions --writers-at " + closed + " -o " + file);
-            assertRefused(export, 0, "1 key left out");
-            assertFalse(export.err().contains("can still write"));
-            ok(next, "import --definitions " + file);
-            assertEquals(open, state(next));
-
-            // The auditor compares the recorded checkpoints with the old database, and gets a receipt of each record.
-            CliHarness auditor =
-                    client(toServer, ok(next, "auth token create audit").strip());
-            Path oldKeys = Files.writeString(temp.resolve("old.vkey"), ok(before, "key"));
-            Path newKeys = Files.writeString(temp.resolve("new.vkey"), ok(auditor, "key"));
-            List<String> ids = ok(auditor, "checkpoint --previous")
-                    .lines()
-                    .filter(line -> line.startsWith("blockdb/"))
-                    .map(line -> line.substring("blockdb/".length()))
-                    .toList();
-            assertEquals(oldShards, ids.size());
-            for (String id : ids) {
-                Path note = Files.writeString(temp.resolve(id), ok(auditor, "checkpoint --previous --ledger " + id));
-                ok(before, "verify --checkpoint " + note + " --verifier-key " + oldKeys);
-                assertNotEquals(0, run(next, "verify --checkpoint " + note).exit());
-                Path proof = Files.writeString(temp.resolve("proof"), ok(auditor, "receipt -t _holds continues-" + id));
-                ok(auditor, "check " + proof + " --key " + newKeys);
-            }
-            ok(next, "auth grant billing --role writer");
-            CliHarness writer =
-                    client(toServer, ok(next, "auth token create billing").strip());
-            ok(writer, "put i2 {\"amount\":2} -t invoices");
-            for (String forgery : List.of(
-                    "hold place continues-" + ids.get(0) + " --table default --reason forged",
-                    "put -t _holds continues-" + ids.get(0) + " forged",
-                    "delete -t _holds continues-" + ids.get(0))) {
-                assertNotEquals(0, run(writer, forgery).exit(), forgery);
-            }
-            assertProtectsAsTheOldOne(next);
-            ok(next, "verify");
-
-            // The old database still answers, proves and erases.
-            assertEquals(2, ok(before, "history ada/1 -t people").lines().count());
-            ok(before, "check " + Files.writeString(temp.resolve("proof"), receipt) + " --key " + oldKeys);
-            run(before.set("HOME", temp.toString()), "get i1 -t invoices --proved --verifier-key " + oldKeys)
-                    .proved();
-            assertEquals(0, erase(before, "people", "bob/1").exit());
-
-            if (newShards > 1) {
-                CliHarness unique = directory("unique");
-                ok(unique, "table create users\nindex create users by_mail --field mail --unique");
-                ok(unique, "export --definitions --force -o " + file);
-                String holds = ok(next, "scan -t _holds");
-                assertRefused(run(next, "import --definitions " + file), 1, "shards have no unique indexes");
-                assertEquals(holds, ok(next, "scan -t _holds"));
-                assertFalse(ok(next, "table list").contains("users"));
-            }
-        }
-        if (oldShards > 1) {
-            assertRefused(run(from, "export --definitions"), 2, "only one shard");
-            assertRefused(run(from, "import --definitions " + exported), 2, "only shard 0");
-        }
-    }
-
-    @Test
-    void oneLedgerContinuesInShards() throws IOException {
-        continueBetween(1, 2);
-    }
-
-    @Test
-    @Tag("full")
-    void shardsContinueInOneLedger() throws IOException {
-        continueBetween(3, 1);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.CliHarness.Result;
 import io.blockdb.server.Server;
@@ -163,5 +164,31 @@ final class OldDatabase {
         }
         lines.addAll(ok(cli, "export").lines().toList());
         return lines;
+    }
+
+    static void assertContains(String text, String part) {
+        assertTrue(text.contains(part), text);
+    }
+
+    static void assertRefused(Result result, int exit, String why) {
+        assertContains(result.err(), why);
+        assertEquals(exit, result.exit(), result.err());
+    }
+
+    /** Erases what the old database lets an admin erase, and fails to erase all else. */
+    static void assertProtectsAsTheOldOne(CliHarness cli) {
+        assertRefused(erase(cli, "invoices", "i1"), 1, "10y");
+        assertRefused(erase(cli, "people", "ada/1"), 1, "case-17");
+        for (String permanent : List.of("visits v1", "visits v2", "frozen f2", "late l1", "notes n1")) {
+            String[] record = permanent.split(" ", -1);
+            assertRefused(erase(cli, record[0], record[1]), 1, "erasable");
+        }
+        for (String erasable : List.of("people bob/1", "visits v3", "frozen f1", "late l2")) {
+            String[] record = erasable.split(" ", -1);
+            Result erased = erase(cli, record[0], record[1]);
+            assertEquals(0, erased.exit(), erasable + erased.err());
+        }
+        assertRefused(run(cli, "put p3 {\"amount\":-1} -t payments"), 1, "requires amount >= 0");
+        assertRefused(run(cli, "put n2 plain -t notes"), 1, "implicit tables are off");
     }
 }

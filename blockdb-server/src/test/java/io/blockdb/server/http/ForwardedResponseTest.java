@@ -148,7 +148,9 @@ final class ForwardedResponseTest {
             others.take(memory.max(), "others");
             assertEquals(100, fetch(100).length);
             // The thread that wrote the end of a response closes its connection, maybe after the caller has the answer.
-            await("the short response is closed", () -> holder.getConnectedEndPoints().isEmpty());
+            await(
+                    "the short response is closed",
+                    () -> holder.getConnectedEndPoints().isEmpty());
             assertEquals(
                     ErrorCode.BUSY,
                     assertThrows(StoreException.class, () -> fetch(body.length)).code());

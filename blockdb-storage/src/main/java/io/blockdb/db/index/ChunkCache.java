@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread. No lock is held during a read, so two threads may read the same blocks at once.
  */
 final class ChunkCache {
-    /** So many bytes of consecutive chunks stay in the cache together, also while a few other scans run. */
+    /** This many bytes of consecutive chunks stay in the cache together, also while a few other scans run. */
     static final long WINDOW_BYTES = 1 << 20;
 
     private static final long BYTES_MAX = 8 * WINDOW_BYTES;

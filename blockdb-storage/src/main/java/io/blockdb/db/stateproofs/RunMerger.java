@@ -40,7 +40,7 @@ final class RunMerger {
     /** About the bytes of a record besides its position. */
     private static final int RECORD_BYTES = 38;
 
-    /** A merge measures the free space again after so many bytes. */
+    /** A merge measures the free space again after this many bytes. */
     private static final long ROOM_CHECK_BYTES = 1 << 20;
 
     private static final Comparator<Leaf> BY_POSITION = (a, b) -> Arrays.compareUnsigned(a.position(), b.position());

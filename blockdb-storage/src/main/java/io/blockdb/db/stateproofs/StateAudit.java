@@ -40,7 +40,7 @@ public final class StateAudit {
     /** The records of all tables that wait to be sorted take about this much heap. */
     private static final long WAITING_BYTES_MAX = 8 << 20;
 
-    /** The free space is measured again after so many bytes of the ledger. */
+    /** The free space is measured again after this many bytes of the ledger. */
     private static final long SPACE_CHECK_BYTES = 4 << 20;
 
     private final LedgerState state;

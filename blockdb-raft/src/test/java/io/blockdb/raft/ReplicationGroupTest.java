@@ -147,9 +147,8 @@ final class ReplicationGroupTest {
     void theTimerOfAnEarlierPurgeDoesNotEndTheNextOne() throws Exception {
         start.mayEnd.complete(true);
         entering.get();
-        await(
-                "the member leads",
-                () -> group.leads() && group.division().getInfo().getLastAppliedIndex() >= 0);
+        await("the member leads", group::leads);
+        applyAnEntry();
         long timeoutMillis = 1000;
         // A busy machine may let this request itself time out.
         server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(
@@ -157,7 +156,7 @@ final class ReplicationGroupTest {
                 .exceptionally(timeout -> null)
                 .join();
         start.mayTakeSnapshot = new CompletableFuture<>();
-        group.submit(new byte[1]);
+        applyAnEntry();
 
         FutureTask<Boolean> purge = task(group::compactLog);
         new Thread(purge).start();
@@ -183,6 +182,15 @@ final class ReplicationGroupTest {
     @Tag("full")
     void ratisKeepsNoMetrics() {
         assertInstanceOf(NoOpMetricRegistries.class, MetricRegistries.global());
+    }
+
+    /** Ratis takes no snapshot of a log that has nothing new. */
+    private void applyAnEntry() {
+        long before = Math.max(0, group.division().getInfo().getLastAppliedIndex());
+        await("an entry is applied", () -> {
+            group.submit(new byte[1]);
+            return group.division().getInfo().getLastAppliedIndex() > before;
+        });
     }
 
     private static FutureTask<Boolean> task(ReplicationGroup.Work work) {

@@ -85,13 +85,21 @@ class VerifyBesideErasuresTest {
                 .toList();
     }
 
+    /** Only the last index of an attempt is read after all its erasures. So there are more indexes than attempts. */
     @Test
-    void aSoundIndexIsChecked() throws IOException {
+    void soundIndexesAreChecked() throws IOException {
+        try (BlockDb db = BlockDb.open(EngineFixture.ROOT, options())) {
+            for (int i = 0; i < 10; i++) {
+                db.createIndex(VISITS, "more" + i, "a", "");
+            }
+            db.buildIndexes((done, total) -> {});
+        }
+
         VerifyReport report = verifyWhileErasing();
 
         assertEquals(List.of(), report.failures());
         assertEquals(List.of(), unchecked(report));
-        assertTrue(erased >= 4, "the first index was compared a second time, after " + erased + " erasures");
+        assertTrue(erased > 12, "an index was compared a second time, after " + erased + " erasures");
     }
 
     /** Each erasure replaces the files that the reader has just opened. */

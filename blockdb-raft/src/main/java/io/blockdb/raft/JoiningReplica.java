@@ -42,7 +42,7 @@ record JoiningReplica(
         replica.host().settings.check(replica.openDatabase().shard().layout());
         Set<String> names = new HashSet<>(member.names()); // An older release tells no details.
         member.details().voters().forEach(each -> names.add(each.nodeId()));
-        keys.dropKeysOfOthers(names, replica.host().config.nodeId());
+        keys.dropKeysOfOthers(names, member);
     }
 
     @Override

@@ -195,7 +195,13 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
         String addresses = first == null || !first.peerDirectory.cutOffReason().isEmpty()
                 ? ""
                 : first.peerDirectory.wrongAddresses();
-        String warning = Stream.of(clock.warning(), generations.warning(), addresses)
+        // The same advice often fits many shards, so the first one stands for all.
+        String keys = members.values().stream()
+                .map(RaftMember::keyWarning)
+                .filter(text -> !text.isEmpty())
+                .findFirst()
+                .orElse("");
+        String warning = Stream.of(clock.warning(), generations.warning(), addresses, keys)
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
         return new MemberInfo.ServerState(

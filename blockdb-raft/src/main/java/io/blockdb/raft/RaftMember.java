@@ -120,7 +120,12 @@ public final class RaftMember implements AutoCloseable {
         this.gate = new RulesVersionGate(
                 group, awaitedCommits, peerDirectory, host.releases, host::clusterGate, this::openDatabase);
         this.keys = new MemberKeys(
-                group, channels, peerDirectory, this::openDatabase, KeyFiles.in(config.directory(), options));
+                config.nodeId(),
+                group,
+                channels,
+                peerDirectory,
+                this::openDatabase,
+                KeyFiles.in(config.directory(), options));
         this.proposer = new Proposer(
                 group, channels, this::submit, this::writeRefusal, gate, divergenceDetector, keys, threads);
         this.reads =
@@ -210,6 +215,11 @@ public final class RaftMember implements AutoCloseable {
     /** Whether this member has a key that verifiers can follow. */
     boolean canSign() {
         return keys.canSign();
+    }
+
+    /** As {@link MemberKeys#warning}. */
+    String keyWarning() {
+        return keys.warning();
     }
 
     /** Whether this member would keep the lead if it got it. */

@@ -669,26 +669,45 @@ public final class BlockDb implements AutoCloseable {
         return ifOpen().signing.keys();
     }
 
+    /** As {@link #rotateKey(String)}, without an author. */
+    public KeyRotation rotateKey() throws IOException {
+        return rotateKey("");
+    }
+
     /**
-     * Replaces the signing key: adds a new key, has the old key sign a checkpoint that covers the new key's entry, and
-     * retires the old key. The new key is the newest of {@link Options#signer}. Without a signer it is the one in
-     * {@link Options#signingKey} if the ledger never had that key, else it is generated. If a rotation was interrupted,
-     * the next call completes it.
+     * Replaces the signing key: does what {@link #prepareKey} does, unless a key is prepared, and retires the old key. So
+     * it also completes a rotation that was interrupted.
      *
      * @throws CannotSignException if the old key cannot sign, or the signer has no new one; nothing was changed
      */
-    public KeyRotation rotateKey() throws IOException {
-        return ifOpen().signing.rotate(false);
+    public KeyRotation rotateKey(String author) throws IOException {
+        return ifOpen().signing.rotate(author);
+    }
+
+    /**
+     * Adds the next signing key, and has the old key sign its entry. The old key signs until {@link #rotateKey(String)},
+     * so verifiers can get the new one first. That is the newest of {@link Options#signer}, or the one in {@link
+     * Options#signingKey} if the ledger never had it, or else a generated one. Another call returns the same key.
+     *
+     * @throws CannotSignException as {@link #rotateKey(String)}
+     */
+    public KeyRotation prepareKey(String author) throws IOException {
+        return ifOpen().signing.prepare(author);
+    }
+
+    /** As {@link #replaceLostKey(String)}, without an author. */
+    public KeyRotation replaceLostKey() throws IOException {
+        return replaceLostKey("");
     }
 
     /**
      * Adds a new signing key when no existing key can sign: all private keys are lost, or the newest signed checkpoint
      * is unknown or belongs to another history. Verifiers do not trust the new key until somebody gives it to them.
      *
-     * @throws IllegalArgumentException if a key can still sign; use {@link #rotateKey}
+     * @throws IllegalArgumentException if a key can still sign; use {@link #rotateKey(String)}
      */
-    public KeyRotation replaceLostKey() throws IOException {
-        return ifOpen().signing.rotate(true);
+    public KeyRotation replaceLostKey(String author) throws IOException {
+        return ifOpen().signing.replaceLost(author);
     }
 
     /**
@@ -696,6 +715,7 @@ public final class BlockDb implements AutoCloseable {
      * checkpoint that an older key signed and that covers the key's block, so that verifiers can follow.
      *
      * @return height of that block; -1 if this member can sign
+     * @throws CannotSignException if no other member can sign that checkpoint; the ledger was not changed
      */
     public long addNodeKey() throws IOException {
         return ifOpen().signing.addNodeKey();

@@ -2,10 +2,12 @@ package io.blockdb.db;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
+import io.blockdb.db.signing.KeyCensus;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Puts the writes of a database in order and has them applied. An embedded database applies its own writes. A member of a
@@ -59,6 +61,21 @@ public interface Replication {
         return true;
     }
 
-    /** Names of the other nodes that keep this ledger. Each signs with keys of its own, which this database never retires. */
+    /** Names of the other nodes that keep this ledger. Each signs with keys of its own. */
     Set<String> otherNodes();
+
+    /** Asks the other nodes for their keys. A replication that cannot ask assumes that they sign, and may have any key. */
+    default KeyCensus census() {
+        return new KeyCensus(otherNodes().stream()
+                .map(name -> new KeyCensus.Member(name, null, true))
+                .toList());
+    }
+
+    /** This node has replaced lost keys. Waits some seconds until every node has a key. The caller holds no lock. */
+    default void awaitNewKeys() {}
+
+    /** Why this node does not get a key that can sign, or null. */
+    default @Nullable String keyProblem() {
+        return null;
+    }
 }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
 import io.blockdb.db.signing.CheckpointSignatures;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
@@ -26,6 +27,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
@@ -133,6 +135,97 @@ class KeyRotationTest {
             for (UnsyncedPolicy policy : UnsyncedPolicy.values()) {
                 completed(crashing.crashClone(policy, random), "crash at operation " + n + " of " + before);
             }
+        }
+    }
+
+    @Test
+    void aPreparedKeySignsOnlyAfterTheRotation() throws IOException {
+        VerifierKey old;
+        VerifierKey next;
+        try (BlockDb db = open(options)) {
+            old = db.keys().get(0).key();
+            KeyRotation prepared = db.prepareKey("ada");
+            next = prepared.key();
+            assertEquals(List.of(), prepared.retired());
+            assertEquals(
+                    next.keyId(), new String(verified(prepared.handover(), old).key(), UTF_8));
+            assertEquals(next, db.prepareKey("ada").key());
+        }
+        try (BlockDb db = open(options.withNodeName("renamed"))) {
+            db.put("a".getBytes(UTF_8), new byte[1]);
+            assertTrue(signed(db, old));
+            assertThrows(IllegalArgumentException.class, db::replaceLostKey);
+            KeyRotation rotation = db.rotateKey("bob");
+            assertEquals(next, rotation.key());
+            assertEquals(List.of(old), rotation.retired());
+            verified(rotation.handover(), old);
+            assertTrue(signed(db, next));
+            assertEquals(List.of("ada"), authors(db, next));
+            assertEquals(List.of("bob", ""), authors(db, old));
+            assertValid(db, "after the rotation");
+        }
+    }
+
+    private static List<String> authors(BlockDb db, VerifierKey key) throws IOException {
+        List<String> newestFirst = new ArrayList<>();
+        for (Revision entry : db.history(TableName.of("_keys"), key.keyId().getBytes(UTF_8))) {
+            newestFirst.add(entry.author());
+        }
+        return newestFirst;
+    }
+
+    @Test
+    void aCrashWhilePreparingLeavesTheOldKeySigning() throws IOException {
+        open(options).close();
+        Random random = Seed.random();
+        for (long n = 1; ; n++) {
+            MemoryFileSystem crashing = disk.processCrashClone();
+            boolean finished = false;
+            try (BlockDb db = open(options(crashing, 6))) {
+                crashing.crashAt(n, random);
+                db.prepareKey("");
+                finished = !crashing.crashed();
+            } catch (IOException e) {
+                assertTrue(crashing.crashed(), e::toString);
+            }
+            for (UnsyncedPolicy policy : UnsyncedPolicy.values()) {
+                String what = "crash at operation " + n;
+                try (BlockDb db = open(options(crashing.crashClone(policy, random), 7))) {
+                    db.put("b".getBytes(UTF_8), new byte[1]);
+                    assertTrue(signed(db, db.keys().get(0).key()), what);
+                    VerifierKey next = db.prepareKey("").key();
+                    assertEquals(next, db.rotateKey().key(), what);
+                    assertEquals(2, db.keys().size(), what);
+                    assertTrue(signed(db, next), what);
+                }
+            }
+            if (finished) {
+                return;
+            }
+        }
+    }
+
+    @Test
+    void theOldKeyIsNotRetiredForAPreparedKeyThatIsDamaged() throws IOException {
+        try (BlockDb db = open(options)) {
+            VerifierKey next = db.prepareKey("").key();
+            disk.setContent(pem(next), "no key".getBytes(UTF_8));
+            assertThrows(CannotSignException.class, db::rotateKey);
+            assertTrue(db.keys().stream().allMatch(LedgerKey::active));
+        }
+    }
+
+    @Test
+    void aPreparedKeyStepsInForALostOne() throws IOException {
+        try (BlockDb db = open(options)) {
+            VerifierKey old = db.keys().get(0).key();
+            VerifierKey next = db.prepareKey("").key();
+            disk.delete(pem(old));
+            db.put("a".getBytes(UTF_8), new byte[1]);
+            assertTrue(signed(db, next));
+            KeyRotation rotation = db.rotateKey();
+            assertEquals(next, rotation.key());
+            assertEquals(List.of(old), rotation.retired());
         }
     }
 

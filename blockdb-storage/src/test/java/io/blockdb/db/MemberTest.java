@@ -102,6 +102,23 @@ class MemberTest {
     }
 
     @Test
+    void aKeyDoesNotSignItsRetirementBeforeReadersSeeIt() throws Exception {
+        try (TwoMembers members = new TwoMembers()) {
+            LedgerKey old = members.first.keys().get(0);
+            KeyRotation prepared = members.first.prepareKey("");
+            Batch retirement = new Batch(
+                    "", List.of(new Operation.RetireKey(old.key(), old.node())), List.of(Batch.NO_SALT), null);
+            Proposal unseen =
+                    new Proposal(EngineFixture.position(9), EngineFixture.BEGIN + 9, null, List.of(retirement));
+            members.first.engine().apply(unseen);
+            members.second.engine().apply(unseen);
+            assertTrue(members.first.keys().get(0).active());
+
+            assertTrue(members.first.checkpoint().isSignedBy(prepared.key()));
+        }
+    }
+
+    @Test
     void manyWritesMayBeInProgress() throws Exception {
         try (TwoMembers members = new TwoMembers()) {
             List<CompletableFuture<Commit>> commits = new ArrayList<>();

@@ -291,6 +291,50 @@ class SignerTest {
     }
 
     @Test
+    void theOldKeySignsWhileTheKeyOfANewSignerIsPrepared() throws Exception {
+        VerifierKey old;
+        try (BlockDb db = open(PLAIN)) {
+            old = db.keys().get(0).key();
+            db.prepareKey(""); // The operator then decides for a signer.
+        }
+        VerifierKey next;
+        try (BlockDb db = open(outside)) {
+            next = db.prepareKey("").key();
+            assertArrayEquals(key(1).publicKeys().get(0), next.publicKey());
+            put(db);
+            assertTrue(db.checkpoint().isSignedBy(old));
+            assertNull(db.stats().signingProblem());
+        }
+        service.down = true;
+        try (BlockDb db = open(outside)) {
+            put(db);
+            assertTrue(db.checkpoint().isSignedBy(old));
+            assertRefused("it is down", db::rotateKey);
+        }
+        service.down = false;
+        service.add(2);
+        try (BlockDb db = open(outside)) {
+            KeyRotation rotation = db.rotateKey();
+            assertEquals(next, rotation.key());
+            assertEquals(2, rotation.retired().size());
+            assertTrue(db.checkpoint().isSignedBy(next));
+        }
+    }
+
+    @Test
+    void aPreparedKeyDoesNotStepInForASignerThatIsDown() throws Exception {
+        open(outside).close();
+        try (BlockDb db = open(PLAIN.withPreviousSigner(service))) {
+            db.prepareKey("");
+        }
+        service.down = true;
+        try (BlockDb db = open(PLAIN.withPreviousSigner(service))) {
+            put(db);
+            assertRefused("it is down", db::checkpoint);
+        }
+    }
+
+    @Test
     void aRotationSurvivesAnOutageAtEachOfItsCheckpoints() throws Exception {
         try (BlockDb db = open(outside)) {
             VerifierKey old = db.keys().get(0).key();

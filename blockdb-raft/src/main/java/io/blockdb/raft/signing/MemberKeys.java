@@ -6,10 +6,13 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
+import io.blockdb.db.signing.KeyCensus;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.QuorumReplies;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.group.PeerDirectory;
 import io.blockdb.raft.group.ReplicationGroup;
@@ -21,11 +24,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +40,8 @@ import org.slf4j.LoggerFactory;
  * Keeps the ledger's active keys equal to its members: each member has a key of its own, and nobody else has one.
  *
  * <p>An ordinary write adds a member's key to the ledger. Then another member, whose key is older, signs a checkpoint that
- * covers this write. Whoever trusts the older key can follow to the new one.
+ * covers this write. Whoever trusts the older key can follow to the new one. While no member can sign, no key is added
+ * or retired: an operator puts a key back, or declares the keys lost.
  *
  * <p>Threading: any thread.
  */
@@ -47,6 +55,7 @@ public final class MemberKeys {
     private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long CENSUS_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** The founder of a cluster may begin to sign a moment after the member that asks it. So one refusal settles nothing. */
     private static final int ATTEMPTS_WITHOUT_HELP = 5;
@@ -54,6 +63,7 @@ public final class MemberKeys {
     /** The servers of a new generation join one after the other. Each keeps its key if it comes within this time. */
     private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
+    private final String self;
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final PeerDirectory peerDirectory;
@@ -63,18 +73,27 @@ public final class MemberKeys {
     private volatile boolean done;
     private volatile boolean settled;
     private int attemptsWithoutHelp;
-    private String problem = "";
+    private volatile String problem = "";
+
+    /** Whether this member cannot sign, and no other member can help it to. */
+    private volatile boolean stuck;
+
+    /** What is wrong with a key that this member has; empty if nothing is. */
+    private volatile String conflict = "";
+
     private long reviewedAt = System.nanoTime();
 
     /** Since when the node of a key has not been a member, by the id of the key. */
     private Map<String, Long> absentSince = Map.of();
 
     public MemberKeys(
+            String self,
             ReplicationGroup group,
             MemberChannels channels,
             PeerDirectory peerDirectory,
             Supplier<BlockDb> database,
             KeyFiles files) {
+        this.self = self;
         this.group = group;
         this.channels = channels;
         this.peerDirectory = peerDirectory;
@@ -87,7 +106,17 @@ public final class MemberKeys {
         return done;
     }
 
-    /** Whether this member can sign, or no other member can help it to. Until then it needs the others. */
+    /** Why this member cannot sign without an operator; null if it can, or is about to. */
+    public @Nullable String whyStuck() {
+        return stuck ? problem : null;
+    }
+
+    /** What an operator must do about the keys of this member; empty if nothing. */
+    public String warning() {
+        return stuck ? "it cannot sign: " + problem : conflict;
+    }
+
+    /** Whether this member has been able to sign, or no other member could help it to. Until then it needs the others. */
     public boolean isSettled() {
         return settled;
     }
@@ -106,6 +135,8 @@ public final class MemberKeys {
     public void forget() {
         done = false;
         settled = false;
+        stuck = false;
+        conflict = "";
     }
 
     /** Takes the next steps. Called once a second while this member serves. */
@@ -114,32 +145,86 @@ public final class MemberKeys {
         if (reviews) {
             reviewedAt = System.nanoTime();
         }
+        boolean signed = done;
         if (!done || reviews) {
             prepare();
+        }
+        if (reviews || done != signed || !conflict.isEmpty()) {
+            findConflict();
         }
         if (reviews) {
             retire("");
         }
     }
 
+    /** Asks the other members which keys they have, and whether they can sign. */
+    public KeyCensus census() {
+        Map<String, MemberInfo.Details> answers = new HashMap<>();
+        peerDirectory.fetchAll().forEach(info -> answers.put(info.nodeId(), info.details()));
+        List<KeyCensus.Member> others = new ArrayList<>();
+        for (RaftPeer peer : group.otherMembers()) {
+            String name = Voter.nameOf(peer.getId());
+            MemberInfo.Details details = answers.get(name);
+            others.add(details == null ? new KeyCensus.Member(name, null, false) : ask(peer, name, details));
+        }
+        return new KeyCensus(others);
+    }
+
+    private KeyCensus.Member ask(RaftPeer peer, String name, MemberInfo.Details details) {
+        try {
+            Set<String> held = heldBy(channels.to(peer));
+            // A member that does not serve has not tried its keys yet.
+            boolean untried =
+                    !held.isEmpty() && !details.canSign() && !details.problem().isEmpty();
+            return new KeyCensus.Member(name, untried ? null : held, details.canSign() && !held.isEmpty());
+        } catch (IOException e) {
+            LOG.debug("{} does not say which keys it has", name, e);
+            return new KeyCensus.Member(name, null, details.canSign());
+        }
+    }
+
+    private static Set<String> heldBy(Channel member) throws IOException {
+        Set<String> held = new HashSet<>(MemberService.keys(member, ANSWER_MILLIS));
+        held.remove("");
+        return held;
+    }
+
+    /** After lost keys were replaced: takes this member's next steps, and waits some seconds for those of the others. */
+    public void awaitNewKeys() {
+        synchronized (this) {
+            prepare();
+        }
+        long begin = System.nanoTime();
+        while (census().others().stream().anyMatch(other -> other.held() != null && !other.signs())
+                && System.nanoTime() - begin < REVIEW_NANOS + SETTLE_NANOS
+                && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(CENSUS_POLL_NANOS);
+        }
+    }
+
     // ---- This member's key
 
     private void prepare() {
+        boolean helpless;
         try {
             long height = database.get().addNodeKey();
             done = height < 0 || introduce(height);
-            boolean helpless = !done
-                    && peerDirectory.fetchAll().stream()
-                            .noneMatch(other -> other.details().canSign());
-            attemptsWithoutHelp = helpless ? attemptsWithoutHelp + 1 : 0;
-            settled = done || group.others().isEmpty() || attemptsWithoutHelp >= ATTEMPTS_WITHOUT_HELP;
+            helpless = !done && census().signer() == null;
+            if (helpless) {
+                report("no other member can sign, so none can introduce its key. If no member is down, run"
+                        + " 'blockdb-cli --url URL key rotate --lost', and give verifiers the new keys");
+            }
         } catch (OutcomeUnknownException | ReadOnlyException | RefusedException | IllegalStateException e) {
             report(String.valueOf(e.getMessage()));
+            return;
         } catch (IOException e) {
             done = false;
-            settled = true;
+            helpless = true;
             report(String.valueOf(e.getMessage()));
         }
+        attemptsWithoutHelp = helpless ? attemptsWithoutHelp + 1 : 0;
+        stuck = helpless && (stuck || group.others().isEmpty() || attemptsWithoutHelp >= ATTEMPTS_WITHOUT_HELP);
+        settled = settled || done || stuck;
     }
 
     private void report(String message) {
@@ -161,7 +246,9 @@ public final class MemberKeys {
                 return true;
             }
         }
-        report(asked.isEmpty() ? "no other member can introduce its key" : QuorumReplies.failure(asked.get(0)));
+        LOG.debug(
+                "no member has introduced the key: {}",
+                asked.stream().map(QuorumReplies::failure).toList());
         return false;
     }
 
@@ -177,23 +264,69 @@ public final class MemberKeys {
     }
 
     /**
-     * Puts aside the keys of other members. A data directory has them if it was copied, and two servers with one key
-     * would count as one signer.
+     * Puts aside the keys of other members before this server joins. A data directory has them if it was copied, and two
+     * servers with one key would count as one signer.
+     *
+     * @param source the member that this server joins. It may hold a key that has no member's name
      */
-    public void dropKeysOfOthers(Collection<String> members, String self) throws IOException {
+    public void dropKeysOfOthers(Collection<String> members, MemberInfo source) throws IOException {
+        Set<String> ofSource = Set.of();
+        try {
+            ofSource = heldBy(channels.to(source.raftAddress()));
+        } catch (IOException e) {
+            LOG.debug("{} does not say which keys it has, so a shared key is found later", source.nodeId(), e);
+        }
         for (LedgerKey key : database.get().keys()) {
-            if (key.active()
-                    && members.contains(key.node())
-                    && !key.node().equals(self)
-                    && files.archive(key.key().keyId())) {
+            String id = key.key().keyId();
+            boolean named = members.contains(key.node());
+            if (key.active() && !key.node().equals(self) && (named || ofSource.contains(id)) && files.archive(id)) {
                 LOG.warn(
                         "this directory had the private key {} of member {}. This server does not use it: delete"
                                 + " keys/{}.pem.unused",
-                        key.key().keyId(),
-                        key.node(),
-                        key.key().keyId());
+                        id,
+                        named ? key.node() : source.nodeId(),
+                        id);
             }
         }
+    }
+
+    /** Looks for a key of this member that verifiers would not count as a signer of its own. */
+    private void findConflict() {
+        try {
+            List<String> held = held();
+            KeyCensus census = census();
+            String found = database.get().keys().stream()
+                    .filter(key -> held.contains(key.key().keyId()))
+                    .map(key -> conflictOf(key, census))
+                    .filter(text -> !text.isEmpty())
+                    .findFirst()
+                    .orElse("");
+            if (!found.isEmpty() && !found.equals(conflict)) {
+                LOG.warn("this member needs attention: {}", found);
+            }
+            done &= !held.isEmpty(); // An operator who has followed the advice does not wait for the next review.
+            conflict = found;
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("the keys of the members are compared later", e);
+        }
+    }
+
+    /** Of the members that share a key, one keeps it and gets no advice. So the advice never destroys the last copy. */
+    private String conflictOf(LedgerKey key, KeyCensus census) {
+        String id = key.key().keyId();
+        SortedSet<String> holders = new TreeSet<>(census.holders(key));
+        holders.add(self);
+        String keeper = holders.contains(key.node()) ? key.node() : holders.first();
+        if (!keeper.equals(self)) {
+            return "it shares the signing key " + id + " with " + keeper + ", so both count as one signer. Delete "
+                    + files.path(id) + " on this member, or take that key out of its settings. It then makes a key of"
+                    + " its own, which verifiers must be given";
+        }
+        if (!key.node().equals(self) && group.names().contains(key.node())) {
+            return "its signing key " + id + " has the name of member " + key.node() + ", so both count as one signer."
+                    + " Run 'key prepare' on this member, give verifiers the new key, and then run 'key rotate' on it";
+        }
+        return "";
     }
 
     // ---- The keys of former members
@@ -210,20 +343,18 @@ public final class MemberKeys {
                 return;
             }
             // The key of a former single server may have another name than its member.
-            Set<String> inUse = new HashSet<>(held());
-            for (RaftPeer peer : group.otherMembers()) {
-                inUse.addAll(MemberService.keys(channels.to(peer), ANSWER_MILLIS));
-            }
-            for (LedgerKey key : orphans) {
-                if (!inUse.contains(key.key().keyId())) {
-                    database.get()
-                            .shard()
-                            .write("", List.of(new Operation.RetireKey(key.key(), key.node())), List.of(), null);
-                    LOG.info(
-                            "key {} is retired, because {} is no member",
-                            key.key().keyId(),
-                            key.node());
-                }
+            List<String> held = held();
+            List<LedgerKey> missing = orphans.stream()
+                    .filter(key -> !held.contains(key.key().keyId()))
+                    .toList();
+            for (LedgerKey key : census().lost(missing, done && !held.isEmpty())) {
+                database.get()
+                        .shard()
+                        .write("", List.of(new Operation.RetireKey(key.key(), key.node())), List.of(), null);
+                LOG.info(
+                        "key {} is retired, because {} is no member. A key list ends it only if it is made anew",
+                        key.key().keyId(),
+                        key.node());
             }
         } catch (IOException | IllegalStateException e) {
             LOG.debug("the keys of former members are retired later", e);

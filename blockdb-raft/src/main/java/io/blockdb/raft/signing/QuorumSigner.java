@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -104,7 +105,7 @@ public final class QuorumSigner {
         return !round.isDone()
                 || (QuorumReplies.arrived(round)
                         && round.join().treeSize() >= blocks
-                        && round.join().signedNote().signatures().size() >= signatures);
+                        && count(round.join()) >= signatures);
     }
 
     private Checkpoint sign(BlockDb db, int signatures) throws IOException {
@@ -120,9 +121,13 @@ public final class QuorumSigner {
         RootReport tree = roots.ownRoot();
         List<Checkpoint> others = ask(chosen, tree, db.engine());
         Checkpoint own = db.engine().cosign(tree.blocks(), tree.root());
-        return others.size() == signatures - 1
-                ? others.stream().reduce(own, Checkpoint::withSignaturesOf)
-                : collect(own, signatures);
+        Checkpoint all = others.stream().reduce(own, Checkpoint::withSignaturesOf);
+        return count(all) == signatures ? all : collect(own, signatures);
+    }
+
+    /** Members that share a key make the same signature, which a checkpoint has only once. */
+    private static int count(Checkpoint signed) {
+        return signed.signedNote().signatures().size();
     }
 
     /** The checkpoints of those members that sign a tree soon. Each also counts as that member's report of the root. */
@@ -173,7 +178,9 @@ public final class QuorumSigner {
             }
         }
         int members = asked.size() + 1;
-        QuorumReplies.await(asked, signed -> true, members / 2);
+        Set<String> notes = ConcurrentHashMap.newKeySet();
+        notes.add(own.note());
+        QuorumReplies.await(asked, signed -> notes.add(signed.note()), members / 2);
         quickest = ranking;
         if (signatures > members / 2 + 1) {
             QuorumReplies.all(expected)
@@ -196,6 +203,11 @@ public final class QuorumSigner {
                                     .toList()));
         }
         Checkpoint all = signed.stream().reduce(own, Checkpoint::withSignaturesOf);
+        if (count(all) <= members / 2) {
+            throw new CannotSignException("the members have only " + count(all) + " different signing "
+                    + (count(all) == 1 ? "key" : "keys") + ", which is no majority of " + members
+                    + ": some share a key. 'blockdb-cli cluster health' names them, and says what to do");
+        }
         if (signed.size() == asked.size()) {
             complete = Map.entry(own, all);
         }

@@ -9,6 +9,7 @@ import io.blockdb.db.Outcome;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Replication;
+import io.blockdb.db.signing.KeyCensus;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.group.MemberService;
@@ -350,6 +351,21 @@ public final class Proposer implements Replication {
     @Override
     public void awaitKey() {
         keys.awaitSettled();
+    }
+
+    @Override
+    public KeyCensus census() {
+        return keys.census();
+    }
+
+    @Override
+    public void awaitNewKeys() {
+        keys.awaitNewKeys();
+    }
+
+    @Override
+    public @Nullable String keyProblem() {
+        return keys.whyStuck();
     }
 
     @Override

@@ -103,7 +103,7 @@ public final class Components implements Closeable {
         this.replication = replicating.apply(appender);
         this.writePath = new WritePath(state, fieldIndexes, options, replication);
         this.scrubber = new Scrubber(directory, options, state, state.duties());
-        SystemTableWriter own = operations -> writePath.system(operations, "");
+        SystemTableWriter own = writePath::system;
         this.signing = new SigningService(directory, options, state, own, replication, state.duties());
         this.provers = new TableProvers(directory, options, state, signing, own, replication);
         this.erasures =

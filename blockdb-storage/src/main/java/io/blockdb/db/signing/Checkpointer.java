@@ -17,6 +17,7 @@ import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -100,16 +101,51 @@ final class Checkpointer {
 
     /** The ledger's keys as readers see them. */
     LedgerKeys keys() throws IOException {
+        return keysAmong(open.entries());
+    }
+
+    private LedgerKeys keysAmong(long entries) throws IOException {
         Set<String> others = replication == null ? Set.of() : replication.otherNodes();
         LedgerKeys keys = LedgerKeys.read(
                 open,
+                entries,
+                options.nodeName(),
                 key -> others.isEmpty()
                         || key.node().equals(options.nodeName())
                         || files.has(key.key().keyId())
-                        || (!others.contains(key.node()) && files.outsideWith(key.key()) != null),
+                        || (!others.contains(key.node()) && files.outsideWith(key.key()) != null)
+                        || isGiven(key),
                 lastKeys);
         lastKeys = keys;
         return keys;
+    }
+
+    private boolean isGiven(LedgerKey key) {
+        try {
+            return files.isGiven(key.key());
+        } catch (IOException e) {
+            return false; // Choosing the key reports a file that cannot be read.
+        }
+    }
+
+    /**
+     * Chooses the key for the first blocks. They may include the retirement of a key before readers see it. That key must
+     * not sign them, because verifiers refuse its signatures on trees that end after its retirement.
+     */
+    private SigningKeySelector.SelectedKey choose(LedgerKeys visible, long blocks, @Nullable Checkpoint known)
+            throws IOException {
+        if (!visible.isRotating()) {
+            return SigningKeySelector.choose(files, visible, known);
+        }
+        long entries;
+        Lock appending = open.index().commitLock();
+        appending.lock(); // The index gets a block after the ledger.
+        try {
+            entries = Math.max(open.entries(), ledger.pointAt(blocks).entries());
+        } finally {
+            appending.unlock();
+        }
+        return SigningKeySelector.choose(files, keysAmong(entries), known);
     }
 
     /** As {@link #keys}, after the signers have said which keys they have. */
@@ -320,7 +356,7 @@ final class Checkpointer {
     }
 
     private Checkpoint confirm(Checkpoint known, Checkpoint tree, StateConfirmation confirmation) throws IOException {
-        SigningKeySelector.SelectedKey chosen = SigningKeySelector.choose(files, keys(), known);
+        SigningKeySelector.SelectedKey chosen = choose(keys(), tree.treeSize(), known);
         return Checkpoint.sign(chosen.key().key(), tree.treeSize(), tree.root(), confirmation, chosen.holder());
     }
 
@@ -328,7 +364,7 @@ final class Checkpointer {
     Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
         requireExtends(tree);
         Checkpoint known = covering(tree.treeSize());
-        SigningKeySelector.SelectedKey chosen = SigningKeySelector.choose(files, keysToSign(), known);
+        SigningKeySelector.SelectedKey chosen = choose(keysToSign(), tree.treeSize(), known);
         return tree.seal(contents, chosen.key().key(), chosen.holder());
     }
 
@@ -372,7 +408,7 @@ final class Checkpointer {
     private Checkpoint signAgain(Checkpoint known, long blocks, Hash root) throws IOException {
         lock.lockForRequest();
         try {
-            return SigningKeySelector.choose(files, keysToSign(), known).sign(blocks, root);
+            return choose(keysToSign(), blocks, known).sign(blocks, root);
         } finally {
             lock.unlock();
         }
@@ -448,8 +484,7 @@ final class Checkpointer {
         if (!files.signers().isEmpty()) {
             keys = keysToSign();
         }
-        SigningKeySelector.SelectedKey chosen =
-                SigningKeySelector.choose(files, keys, before == null ? null : before.checkpoint());
+        SigningKeySelector.SelectedKey chosen = choose(keys, blocks, before == null ? null : before.checkpoint());
         if (ledger.syncedBlocks() < blocks) {
             open.sync();
         }

@@ -142,6 +142,17 @@ public final class KeyFiles {
     }
 
     /**
+     * The newest key of the configured signer, or else the key in the configured file. Null if neither is configured.
+     *
+     * @throws CannotSignException if it cannot sign with that key now
+     */
+    @Nullable
+    VerifierKey configuredKey(Origin origin) throws IOException {
+        SigningKey file = signer == null ? readGiven() : null;
+        return file == null ? newestOfSigner(origin) : file.verifierKey(origin);
+    }
+
+    /**
      * The newest key of the configured signer, or null if none is configured.
      *
      * @throws CannotSignException if it cannot sign with that key now
@@ -179,7 +190,7 @@ public final class KeyFiles {
     }
 
     /** The path of a key in the data directory. */
-    Path path(String keyId) {
+    public Path path(String keyId) {
         return directory.resolve(keyId + ENDING);
     }
 

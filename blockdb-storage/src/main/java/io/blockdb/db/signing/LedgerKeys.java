@@ -38,24 +38,28 @@ import org.jspecify.annotations.Nullable;
 final class LedgerKeys {
     private final List<LedgerKey> keys;
     private final Set<String> own;
+    private final String node;
 
     /** The sequences of the entries that the keys were made from. */
     private final List<Long> sequences;
 
-    private LedgerKeys(List<LedgerKey> keys, Set<String> own, List<Long> sequences) {
+    private LedgerKeys(List<LedgerKey> keys, Set<String> own, String node, List<Long> sequences) {
         this.sequences = sequences;
         this.keys = keys;
         this.own = own;
+        this.node = node;
     }
 
     /**
-     * Reads the visible keys from the index, or from the whole ledger if the index cannot be read.
+     * Reads the keys from the index, or from the whole ledger if the index cannot be read.
      *
+     * @param end how many entries of the ledger count
+     * @param node the name of this node
      * @param owner which keys belong to this node
      * @param before an earlier result, or null. If the table still has the same entries, they are not parsed again
      */
-    static LedgerKeys read(OpenLedger open, Owner owner, @Nullable LedgerKeys before) throws IOException {
-        long end = open.entries();
+    static LedgerKeys read(OpenLedger open, long end, String node, Owner owner, @Nullable LedgerKeys before)
+            throws IOException {
         List<Entry> entries;
         try {
             entries = indexed(open, end);
@@ -68,11 +72,11 @@ final class LedgerKeys {
                 before != null && before.sequences.equals(sequences) ? before.keys : parse(open.ledger(), entries);
         Set<String> own = new HashSet<>();
         for (LedgerKey key : keys) {
-            if (owner.owns(key)) {
+            if (key.active() && owner.owns(key)) {
                 own.add(key.key().keyId());
             }
         }
-        return new LedgerKeys(keys, own, sequences);
+        return new LedgerKeys(keys, own, node, sequences);
     }
 
     private static List<LedgerKey> parse(Ledger ledger, List<Entry> entries) throws IOException {
@@ -149,11 +153,24 @@ final class LedgerKeys {
         return keys;
     }
 
-    /** The active keys of this node, oldest first. It may sign with them and may retire them. */
+    /** The active keys of this node, oldest first: those that have its name, and those that it holds. */
     List<LedgerKey> active() {
         return keys.stream()
                 .filter(key -> key.active() && own.contains(key.key().keyId()))
                 .toList();
+    }
+
+    /** Whether a key was added to take the place of another one of this node. */
+    boolean succeeds(LedgerKey key, LedgerKey older) {
+        return key.sequence() > older.sequence()
+                && (key.node().equals(older.node()) || key.node().equals(node));
+    }
+
+    /** Whether this node is between the steps of a rotation, so that its old and its new key are both active. */
+    boolean isRotating() {
+        List<LedgerKey> active = active();
+        return active.size() > 1
+                && active.stream().anyMatch(older -> active.stream().anyMatch(key -> succeeds(key, older)));
     }
 
     /** The key with an id, or null. */

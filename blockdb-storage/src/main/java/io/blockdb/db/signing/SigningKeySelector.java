@@ -16,12 +16,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the key that signs. A key must be active, allowed to sign, and available. The configured signer or file
- * is preferred, then the oldest key; there is a second key only during a rotation. If there is no key, the exception
+ * is preferred, but during a rotation the old key signs until it is retired. If there is no key, the exception
  * explains the problem and the remedies. No signer is called here: what {@link KeyFiles#learn} has found counts.
  */
 final class SigningKeySelector {
     private static final String WHEN_LOST =
             " If it is lost for good, 'key rotate --lost' adds a new one, which verifiers must be given.";
+
+    /** The remedies for a cluster in which no member can sign. */
+    static final String WHEN_NOBODY_SIGNS = "Put the saved keys back with 'blockdb-cli -d DIR key load FOLDER', on the"
+            + " member that had them or that was restored. If they are lost for good, 'blockdb-cli --url URL key rotate"
+            + " --lost' adds new ones, which verifiers must be given.";
 
     private SigningKeySelector() {}
 
@@ -48,6 +53,9 @@ final class SigningKeySelector {
     }
 
     private static SelectedKey choose(KeyFiles files, LedgerKeys keys, long signedSize) throws IOException {
+        if (keys.isRotating()) {
+            return fromDirectory(files, keys, signedSize);
+        }
         ExternalSigner signer = files.signer();
         SelectedKey given = signer == null ? given(files, keys) : ofSigner(signer, keys);
         return given != null && keys.maySign(given.key(), signedSize) ? given : fromDirectory(files, keys, signedSize);
@@ -113,8 +121,9 @@ final class SigningKeySelector {
                 if (elsewhere != null) {
                     return elsewhere;
                 }
-                problems.add(files.path(keyId) + " is missing: restore it from a backup, or configure its file as"
-                        + " signing key. If it is outside the process, configure its signer");
+                files.requireSignersWorking(); // A signer that is down may have it. Verifiers may not know a newer key.
+                problems.add(files.path(keyId) + " is missing: put it back with 'blockdb-cli -d DIR key load FOLDER',"
+                        + " or configure its file as signing key. If it is outside the process, configure its signer");
             } else {
                 try {
                     return new SelectedKey(key, files.read(keyId, keys.origin()));
@@ -126,7 +135,8 @@ final class SigningKeySelector {
         files.requireSignersWorking();
         if (active.isEmpty() && keys.all().stream().anyMatch(LedgerKey::active)) {
             throw new CannotSignException(
-                    "this member has no key in the ledger yet: it adds one as soon as the cluster takes writes");
+                    "this member has no key in the ledger yet: it adds one as soon as another member can sign. If none can,"
+                            + " 'blockdb-cli cluster health' says what to do");
         }
         if (active.isEmpty()) {
             throw new CannotSignException(

@@ -67,7 +67,7 @@ public final class SigningService {
         this.replication = replication;
         this.receipts = new ReceiptFactory(open);
         this.checkpointer = new Checkpointer(open, options, directory, replication, receipts.blocks);
-        this.rotator = new KeyRotator(open, writes, checkpointer, receipts, options);
+        this.rotator = new KeyRotator(open, writes, checkpointer, receipts, options, this::requireReplication);
         this.periodic = replication != null && !options.readOnly() && options.checkpointIntervalMillis() > 0;
         this.duty = duties.add(new Duty("signing", "signing checkpoints", this::signNewBlocks)
                 .every(Duration.ofMillis(options.checkpointIntervalMillis()))
@@ -117,10 +117,11 @@ public final class SigningService {
         return newest.checkpoint();
     }
 
-    private void requireReplication() {
+    private Replication requireReplication() {
         if (replication == null) {
             throw new IllegalStateException("this database was opened without a replication and signs nothing");
         }
+        return replication;
     }
 
     /**
@@ -225,7 +226,8 @@ public final class SigningService {
         checkpointer.files().signers().forEach(ExternalSigner::keepTesting);
         try {
             open.index().checkReadable(); // without the index, finding the keys reads the whole ledger
-            return SigningKeySelector.problem(checkpointer.files(), checkpointer.keys());
+            String problem = SigningKeySelector.problem(checkpointer.files(), checkpointer.keys());
+            return problem != null ? problem : replication.keyProblem();
         } catch (IOException e) {
             return null; // a problem of the index or the ledger, which have reports of their own
         }
@@ -240,10 +242,27 @@ public final class SigningService {
         return all;
     }
 
-    /** As {@code BlockDb.rotateKey} and {@code BlockDb.replaceLostKey}. */
-    public synchronized KeyRotation rotate(boolean lost) throws IOException {
+    /** As {@code BlockDb.prepareKey}. */
+    public synchronized KeyRotation prepare(String author) throws IOException {
         requireReplication();
-        return lost ? rotator.replaceLost() : rotator.rotate();
+        return rotator.prepare(author);
+    }
+
+    /** As {@code BlockDb.rotateKey}. */
+    public synchronized KeyRotation rotate(String author) throws IOException {
+        requireReplication();
+        return rotator.rotate(author);
+    }
+
+    /** As {@code BlockDb.replaceLostKey}. */
+    public KeyRotation replaceLost(String author) throws IOException {
+        Replication cluster = requireReplication();
+        KeyRotation done;
+        synchronized (this) {
+            done = rotator.replaceLost(author);
+        }
+        cluster.awaitNewKeys(); // The caller hands out the list of keys next, so it must be complete.
+        return done;
     }
 
     /** As {@code BlockDb.addNodeKey}. */

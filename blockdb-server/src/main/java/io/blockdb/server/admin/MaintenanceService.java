@@ -19,6 +19,7 @@ import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.KeyChange;
 import io.blockdb.service.Maintenance;
 import io.blockdb.service.StoreException;
 import java.io.IOException;
@@ -132,8 +133,8 @@ public final class MaintenanceService {
 
         @Override
         public KeyRotation rotateKey(boolean lost) throws IOException {
-            String unused = target.guard().confirmAdmin();
-            return node.ledger(target.shard()).rotateKey(lost);
+            String admin = target.guard().confirmAdmin();
+            return node.ledger(target.shard()).rotateKey(lost ? KeyChange.REPLACE_LOST : KeyChange.ROTATE, admin);
         }
 
         /** One ledger needs no majority for a backup, but a leader confirms the right. */

@@ -9,6 +9,7 @@ import io.blockdb.db.Principals;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.db.Stats;
 import io.blockdb.ledger.DiskFullException;
+import io.blockdb.service.KeyChange;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -85,8 +86,8 @@ abstract class LocalNode implements Node {
     }
 
     @Override
-    public KeyRotation rotateKey(boolean lost) throws IOException {
-        return waiting(db -> lost ? db.replaceLostKey() : db.rotateKey());
+    public KeyRotation rotateKey(KeyChange change, String author) throws IOException {
+        return waiting(db -> change.apply(db, author));
     }
 
     @Override

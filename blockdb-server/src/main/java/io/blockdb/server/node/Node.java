@@ -14,6 +14,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.HostedStore;
+import io.blockdb.service.KeyChange;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Replica;
 import java.io.IOException;
@@ -97,12 +98,8 @@ public interface Node extends Replica, AutoCloseable {
         return List.of();
     }
 
-    /**
-     * As {@link BlockDb#rotateKey}.
-     *
-     * @param lost whether the key in use is lost, as {@link BlockDb#replaceLostKey}
-     */
-    KeyRotation rotateKey(boolean lost) throws IOException;
+    /** As {@link KeyChange#apply}. */
+    KeyRotation rotateKey(KeyChange change, String author) throws IOException;
 
     /**
      * A checkpoint with the signatures of a majority of the cluster, which covers what this server has applied. Without a cluster,

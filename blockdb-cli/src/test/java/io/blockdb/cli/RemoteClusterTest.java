@@ -108,12 +108,13 @@ class RemoteClusterTest {
         server.json(200, "{'success':true,'message':'Node added successfully'}")
                 .json(200, "{'success':true,'message':'Node removed successfully'}")
                 .problem(409, "Conflict", "there is no member node9", "");
-        assertEquals(
-                "node4 is a member of the cluster\n",
-                cli.run("cluster", "add", "node4", "10.0.0.4:8080").done());
-        assertEquals(
-                "node4 is no longer a member of the cluster\n",
-                cli.run("cluster", "remove", "node4").done());
+        CliHarness.Result added = cli.run("cluster", "add", "node4", "10.0.0.4:8080");
+        assertEquals("node4 is a member of the cluster\n", added.out());
+        assertTrue(added.err().contains("give clients and auditors the new output of 'key'"), added.err());
+        CliHarness.Result removed = cli.run("cluster", "remove", "node4");
+        assertEquals("node4 is no longer a member of the cluster\n", removed.out());
+        assertTrue(removed.err().contains("until you give them the new output of 'key list'"), removed.err());
+        assertEquals(List.of(0, 0), List.of(added.exit(), removed.exit()));
         cli.run("cluster", "remove", "node9").failed(3, "Error: there is no member node9");
         assertEquals(
                 List.of(

@@ -113,7 +113,13 @@ class ShardProofsIT {
                                 "--verifier-key",
                                 layout.firstKeys().get(0).toString())
                         .proved());
-        fails(ExitCode.USAGE, "--ledger", "key", "rotate");
+        fails(
+                ExitCode.USAGE,
+                "--ledger",
+                "key",
+                "rotate",
+                "--receipt",
+                temp.resolve("handover").toString());
         String rotated = cli.run("key", "rotate", "--ledger", ledger).out().strip();
         assertTrue(rotated.contains(ledger), rotated);
         assertEquals("zero\n", cli.run("get", key(0), "--verified").proved());

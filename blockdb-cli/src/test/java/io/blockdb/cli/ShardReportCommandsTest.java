@@ -82,7 +82,7 @@ class ShardReportCommandsTest {
         status("a", "a", "b");
         server.json(200, "{'success':true}");
         CliHarness.Result removed = cli.run("cluster", "remove", "b");
-        assertEquals("Keep b running: 1 shard must still move\n", removed.err());
+        assertTrue(removed.err().startsWith("Keep b running: 1 shard must still move\nNote: "), removed.err());
         assertEquals(ExitCode.DONE, removed.exit());
         assertEquals("DELETE /cluster/remove/b", server.last().toString());
     }

@@ -7,14 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.entries.PutCommand;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.SigningKey;
+import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -175,7 +179,10 @@ final class SigningCommandsTest {
         assertEquals(old + "\n" + rotated.out(), cli.run("key").done());
         assertTrue(cli.run("key", "--output", "json").done().contains("\"state\":\"retired\""));
         assertTrue(cli.run("key", "--output", "table").done().contains("STATE"));
-        check(file("before.json"));
+        cli.run("check-receipt", file("before.json"), "--key", old).done();
+        assertEquals(
+                0,
+                cli.run("check-receipt", file("before.json"), "--key", keys()).exit());
         String handover =
                 cli.run("check-receipt", file("handover.json"), "--key", old).done();
         assertTrue(handover.contains("_keys"), handover);
@@ -221,6 +228,56 @@ final class SigningCommandsTest {
     }
 
     @Test
+    void savedKeysArePutBack() throws IOException {
+        cli.run("put", "k", "v").done();
+        String old = cli.run("key").done().split("\\+")[1];
+        cli.run("key", "save", file("before")).done();
+        String id = cli.run("key", "rotate", "--author", "ada").out().split("\\+")[1];
+        assertTrue(cli.run("history", id, "--table", "_keys").done().contains("ada"));
+        assertEquals(2, cli.run("key", "save", file("after")).done().lines().count());
+        Path pem = cli.directory().resolve("keys/" + id + ".pem");
+        Files.writeString(pem, "damaged");
+        assertTrue(cli.run("put", "l", "v", "--receipt", file("r.json")).err().contains("cannot be used"));
+
+        Map<String, String> untouched = cli.fingerprint();
+        CliHarness.Result stale = cli.run("key", "load", file("before"));
+        assertEquals(3, stale.exit());
+        assertTrue(stale.err().contains("are retired") && stale.err().contains("key rotate --lost"), stale.err());
+        assertEquals(
+                2, cli.run("key", "load", file("after"), "--member", "other").exit());
+        assertEquals(3, cli.run("key", "load", file("after"), file("missing")).exit());
+        assertEquals(untouched, cli.fingerprint());
+
+        assertEquals(pem + "\n", cli.run("key", "load", file("after")).done());
+        cli.run("put", "l", "v", "--receipt", file("r.json")).done();
+        check(file("r.json"));
+
+        Files.copy(pem, temp.resolve("after/" + old + ".pem"), StandardCopyOption.REPLACE_EXISTING);
+        assertTrue(cli.run("key", "save", file("after")).err().contains("contains another key"));
+    }
+
+    @Test
+    void aServerGetsTheKeysOfOneMemberOnly() throws IOException {
+        cli.run("put", "k", "v").done();
+        SigningKey secret = SigningKey.of(new byte[SigningKey.SEED_LENGTH]);
+        VerifierKey second;
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
+            second = secret.verifierKey(db.keys().get(0).key().origin());
+            db.shard().write("", List.of(new Operation.AddKey(second, "node2")), List.of(), null);
+        }
+        cli.run("key", "save", file("saved")).done();
+        Files.writeString(temp.resolve("saved/of-node2"), secret.toPem());
+
+        CliHarness.Result both = cli.run("key", "load", file("saved"));
+
+        assertEquals(2, both.exit());
+        assertTrue(both.err().contains("node1, node2") && both.err().contains("Add --member"), both.err());
+        assertEquals(
+                cli.directory().resolve("keys/" + second.keyId() + ".pem") + "\n",
+                cli.run("key", "load", file("saved"), "--member", "node2").done());
+    }
+
+    @Test
     void settings() throws Exception {
         Files.createDirectory(temp.resolve("other"));
         cli.set("BLOCKDB_ANCHOR_PATH", file("other/anchor"));
@@ -241,8 +298,10 @@ final class SigningCommandsTest {
     @Test
     void theKeysOfOneMemberFormAParagraph() throws IOException {
         cli.run("put", "k", "v").done();
-        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults().withNodeName("other"))) {
-            db.rotateKey();
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
+            VerifierKey other = SigningKey.of(new byte[SigningKey.SEED_LENGTH])
+                    .verifierKey(db.keys().get(0).key().origin());
+            db.shard().write("", List.of(new Operation.AddKey(other, "other")), List.of(), null);
         }
         assertEquals(2, cli.run("key").done().lines().count(), "a line is enough for each member");
         cli.run("key", "rotate");

@@ -281,6 +281,16 @@ public final class Admin {
     }
 
     /**
+     * Adds the next key of the member that answers. The old key signs until {@link #rotateKey}, so that clients can get the
+     * new one first.
+     *
+     * @param of the ledger, such as {@link Commit#ledgerId}
+     */
+    public KeyRotation prepareKey(LedgerId of) {
+        return runner.call(new ProofCalls(of, false).prepareKey());
+    }
+
+    /**
      * Changes the key that signs. Clients that check proofs then need the new key too.
      *
      * @param of the ledger, such as {@link Commit#ledgerId}

@@ -36,9 +36,9 @@ public interface Maintenance {
     /**
      * Changes the key that signs.
      *
-     * @param lost whether no key can sign any more, so that nothing proves the new one
+     * @param author who changes it; a server records its caller instead
      */
-    KeyRotation rotateKey(boolean lost) throws IOException;
+    KeyRotation changeKey(KeyChange change, String author) throws IOException;
 
     /** Copies the database to a directory of its own machine. A server takes only a name in its {@code backup_dir}. */
     BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException;

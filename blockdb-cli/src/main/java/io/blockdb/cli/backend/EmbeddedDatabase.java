@@ -27,6 +27,7 @@ import io.blockdb.service.EntryKey;
 import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.KeyChange;
 import io.blockdb.service.LocalProofs;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Maintenance;
@@ -251,8 +252,8 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     }
 
     @Override
-    public KeyRotation rotateKey(boolean lost) throws IOException {
-        return lost ? db.replaceLostKey() : db.rotateKey();
+    public KeyRotation changeKey(KeyChange change, String author) throws IOException {
+        return change.apply(db, author);
     }
 
     @Override

@@ -7,9 +7,11 @@ import io.blockdb.db.Options;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * Opens the directory for one command and closes it again. Nothing is signed unless the command asks for it, because
@@ -33,6 +35,24 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
     @Override
     public Path directory() {
         return directory;
+    }
+
+    /** A provider for each shard in the directory. If there is no shard below it, that is the directory itself. */
+    public List<DatabaseProvider> shards() {
+        ShardDirectories shards = new ShardDirectories(directory, options);
+        List<Integer> held = shards.held();
+        if (held.size() < 2) {
+            return List.of(this);
+        }
+        ShardLayout layout = shards.layout();
+        if (layout != null && layout.count() > held.size()) {
+            messages.note(directory + " has only the shards " + held + " of " + layout.count()
+                    + "; other members hold the rest, and --url reaches all");
+        }
+        return held.stream()
+                .<DatabaseProvider>map(shard -> new OneShotDatabaseProvider(
+                        shards.directory(shard), ShardDirectories.options(options, shard), messages))
+                .toList();
     }
 
     @Override

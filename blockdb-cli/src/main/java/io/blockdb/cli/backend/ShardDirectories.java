@@ -37,11 +37,16 @@ public final class ShardDirectories {
                 .toList();
     }
 
-    private Path directory(int shard) {
+    Path directory(int shard) {
         return shard == 0 ? root : root.resolve("shards").resolve(Integer.toString(shard));
     }
 
     private Options options(int shard) {
+        return options(options, shard);
+    }
+
+    /** The options of a shard, from those of the whole directory. */
+    static Options options(Options options, int shard) {
         Path anchor = options.anchorPath();
         return anchor == null || shard == 0 ? options : options.withAnchorPath(Path.of(anchor + ".shard-" + shard));
     }

@@ -41,6 +41,9 @@ final class ClusterAddCommand extends BaseCommand {
         RemoteDatabaseProvider.required(root(), "cluster add")
                 .execute(AdminCalls.addMember(node, address, raftAddress));
         out().line(Text.printable(node) + " is a member of the cluster");
+        messages()
+                .note("it signs with a key of its own. Once it is ready, give clients and auditors the new output of"
+                        + " 'key' or 'key list': until then they refuse its proofs");
         return ExitCode.DONE;
     }
 }

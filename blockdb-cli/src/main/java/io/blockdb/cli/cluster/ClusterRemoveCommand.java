@@ -45,6 +45,9 @@ final class ClusterRemoveCommand extends BaseCommand {
             session().cancellation().pause(LOOK_NANOS);
         }
         out().line(Text.printable(node) + " is no longer a member of the cluster");
+        messages()
+                .note("its key counts for clients and auditors until you give them the new output of 'key list'. With"
+                        + " shards they need that now, because the members that have taken over sign with new keys");
         return ExitCode.DONE;
     }
 

@@ -19,9 +19,15 @@ import picocli.CommandLine.Mixin;
 /** {@code key}: prints the verifier keys. */
 @Command(
         name = "key",
-        description = "Print the verifier keys, or change the key that signs.",
-        subcommands = {KeyListCommand.class, KeyRotateCommand.class},
-        synopsisSubcommandLabel = "[list | rotate]",
+        description = "Print the verifier keys, or change, save and load the keys that sign.",
+        subcommands = {
+            KeyListCommand.class,
+            KeyPrepareCommand.class,
+            KeyRotateCommand.class,
+            KeySaveCommand.class,
+            KeyLoadCommand.class
+        },
+        synopsisSubcommandLabel = "[COMMAND]",
         footer = {
             "",
             "Prints a line for each key that signs or has signed for this ledger, oldest first. 'check'",
@@ -33,6 +39,7 @@ import picocli.CommandLine.Mixin;
             "Examples:",
             "  blockdb-cli key",
             "  blockdb-cli key --output json",
+            "  blockdb-cli key prepare",
             "  blockdb-cli key rotate"
         })
 public final class KeyCommand extends RecordsCommand {

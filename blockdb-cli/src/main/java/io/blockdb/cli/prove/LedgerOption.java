@@ -3,13 +3,15 @@ package io.blockdb.cli.prove;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.OneShotDatabaseProvider;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.options.RemoteShards;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -23,12 +25,37 @@ public final class LedgerOption {
 
     /** The named ledger, or else all of them. */
     public List<DatabaseProvider> all(DatabaseProvider source) throws IOException {
-        RemoteShards shards = toChooseFrom(source);
-        return shards == null
-                ? List.of(named(source))
-                : IntStream.range(0, shards.layout().count())
-                        .mapToObj(shards::shard)
+        return written == null ? each(source) : List.of(named(source));
+    }
+
+    /** All ledgers of a server or a directory, in the order of the shards. It works also if they cannot sign. */
+    static List<DatabaseProvider> each(DatabaseProvider source) throws IOException {
+        RemoteDatabase server = RemoteShards.serverOf(source);
+        if (server == null) {
+            return source instanceof OneShotDatabaseProvider directory ? directory.shards() : List.of(source);
+        }
+        List<LedgerId> ledgers = ledgersOf(source, server);
+        return ledgers.isEmpty()
+                ? List.of(source)
+                : ledgers.stream()
+                        .<DatabaseProvider>map(id -> new RemoteDatabaseProvider(server.ledger(id, false)))
                         .toList();
+    }
+
+    /** Empty without shards. */
+    private static List<LedgerId> ledgersOf(DatabaseProvider source, RemoteDatabase server) throws IOException {
+        try {
+            RemoteShards shards = RemoteShards.of(source);
+            return shards == null ? List.of() : shards.layout().ledgers();
+        } catch (CallException e) {
+            // The layout comes in a receipt, which a server without a key cannot make.
+            List<LedgerId> reported =
+                    e.code() == ErrorCode.CONFLICT ? ShardHolders.ask(server).ledgers() : List.of();
+            if (reported.isEmpty()) {
+                throw e;
+            }
+            return reported;
+        }
     }
 
     /** The named ledger, or else the one that holds a key. */
@@ -75,11 +102,14 @@ public final class LedgerOption {
         }
         LedgerId wanted = parse(written);
         RemoteDatabase server = RemoteShards.serverOf(source);
-        DatabaseProvider ledger = server == null ? source : new RemoteDatabaseProvider(server.ledger(wanted, false));
-        if (ledger.reading(db -> db.proofs().keys()).stream()
-                .noneMatch(key -> key.key().origin().ledgerId().equals(wanted))) {
-            throw new UsageException("--ledger: this database is not ledger " + wanted + "; 'key' shows which it is");
+        List<DatabaseProvider> candidates =
+                server == null ? each(source) : List.of(new RemoteDatabaseProvider(server.ledger(wanted, false)));
+        for (DatabaseProvider ledger : candidates) {
+            if (ledger.reading(db -> db.proofs().keys()).stream()
+                    .anyMatch(key -> key.key().origin().ledgerId().equals(wanted))) {
+                return ledger;
+            }
         }
-        return ledger;
+        throw new UsageException("--ledger: this database is not ledger " + wanted + "; 'key' shows which it is");
     }
 }

@@ -34,6 +34,7 @@ import io.blockdb.service.EntryKey;
 import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.KeyChange;
 import io.blockdb.service.Maintenance;
 import io.blockdb.service.Proofs;
 import java.io.IOException;
@@ -184,7 +185,10 @@ class ProofsAndMaintenanceTest {
 
         @Test
         void aNewKeySignsFromThenOn() throws Exception {
-            KeyRotation rotation = db.maintenance().rotateKey(false);
+            KeyRotation prepared = db.maintenance().changeKey(KeyChange.PREPARE, "");
+            assertEquals(List.of(), prepared.retired());
+            KeyRotation rotation = db.maintenance().changeKey(KeyChange.ROTATE, "");
+            assertEquals(prepared.key(), rotation.key());
             put(TableName.of("rotated"));
 
             new CheckpointVerifier(List.of(Signer.of(rotation.key())), 1)

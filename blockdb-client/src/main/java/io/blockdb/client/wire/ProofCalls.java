@@ -168,7 +168,15 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
 
     /** Changes the key that signs. With {@code lost}, nothing proves the new one. */
     public ApiCall<KeyRotation> rotateKey(boolean lost) {
-        JsonTree.Content body = json -> json.writeBooleanField("lost", lost);
+        return changeKey(json -> json.writeBooleanField("lost", lost));
+    }
+
+    /** Adds the next key. A server of release 0.3.0 refuses the field, and changes nothing. */
+    public ApiCall<KeyRotation> prepareKey() {
+        return changeKey(json -> json.writeBooleanField("prepare", true));
+    }
+
+    private ApiCall<KeyRotation> changeKey(JsonTree.Content body) {
         ApiRequest request = ApiRequest.post("/api/v1/ledger/keys/rotate", ApiRequest.Idempotency.UNSAFE_WRITE, body);
         return ApiCall.of(request.slow(), ProofCalls::rotation).in(ledger);
     }

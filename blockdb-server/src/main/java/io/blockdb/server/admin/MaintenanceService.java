@@ -132,9 +132,8 @@ public final class MaintenanceService {
         }
 
         @Override
-        public KeyRotation rotateKey(boolean lost) throws IOException {
-            String admin = target.guard().confirmAdmin();
-            return node.ledger(target.shard()).rotateKey(lost ? KeyChange.REPLACE_LOST : KeyChange.ROTATE, admin);
+        public KeyRotation changeKey(KeyChange change, String author) throws IOException {
+            return node.ledger(target.shard()).rotateKey(change, confirmed(author));
         }
 
         /** One ledger needs no majority for a backup, but a leader confirms the right. */

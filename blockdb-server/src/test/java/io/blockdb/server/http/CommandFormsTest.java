@@ -158,5 +158,8 @@ class CommandFormsTest {
         assertEquals(
                 400,
                 server.post("/api/v1/ledger/keys/rotate", "{\"lost\":true}").status());
+        assertTrue(server.post("/api/v1/ledger/keys/rotate", "{\"lost\":true,\"prepare\":true}")
+                .body()
+                .contains("lost cannot be combined with prepare"));
     }
 }

@@ -80,6 +80,11 @@ public final class KeyFiles {
         return new KeyFiles(DataDirectory.keysIn(root), options);
     }
 
+    /** The key files in any folder. */
+    public static KeyFiles at(Path folder, Options options) {
+        return new KeyFiles(folder, options);
+    }
+
     /**
      * Whether the data directory, the configured file or a signer has the private side of a key.
      *
@@ -230,6 +235,43 @@ public final class KeyFiles {
                     + found + ". Restore the file from a backup.");
         }
         return key;
+    }
+
+    /**
+     * The keys in all files of the folder, whatever their names. If it is a file instead, its key.
+     *
+     * @throws CannotSignException if that one file contains no key
+     */
+    public List<SigningKey> readAll() throws IOException {
+        if (!fileSystem.isDirectory(directory)) {
+            return List.of(read(directory));
+        }
+        List<SigningKey> keys = new ArrayList<>();
+        for (String name : fileSystem.list(directory)) {
+            SigningKey key = readIfKey(directory.resolve(name));
+            if (key != null) {
+                keys.add(key);
+            }
+        }
+        return keys;
+    }
+
+    /** The key in a file, or null if there is no such file or it contains something else. */
+    public @Nullable SigningKey readIfKey(Path file) throws IOException {
+        try {
+            return fileSystem.exists(file) && !fileSystem.isDirectory(file) ? read(file) : null;
+        } catch (CannotSignException noKey) {
+            return null;
+        }
+    }
+
+    /** Creates the folder, unless it exists. */
+    public void createFolder() throws IOException {
+        Path parent = directory.toAbsolutePath().getParent();
+        if (parent != null && !fileSystem.isDirectory(directory)) {
+            fileSystem.createDirectories(directory);
+            fileSystem.syncDirectory(parent);
+        }
     }
 
     private SigningKey read(Path path) throws IOException {

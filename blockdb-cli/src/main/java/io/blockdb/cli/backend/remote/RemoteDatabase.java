@@ -44,6 +44,7 @@ import io.blockdb.service.EntryKey;
 import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.KeyChange;
 import io.blockdb.service.Maintenance;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Proofs;
@@ -350,8 +351,9 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     }
 
     @Override
-    public KeyRotation rotateKey(boolean lost) throws IOException {
-        return execute(proofs.rotateKey(lost));
+    public KeyRotation changeKey(KeyChange change, String unused) throws IOException {
+        return execute(
+                change == KeyChange.PREPARE ? proofs.prepareKey() : proofs.rotateKey(change == KeyChange.REPLACE_LOST));
     }
 
     /**

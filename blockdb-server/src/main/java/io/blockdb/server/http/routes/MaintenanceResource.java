@@ -30,6 +30,7 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
+import io.blockdb.service.KeyChange;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Task;
@@ -229,8 +230,14 @@ record MaintenanceResource(
     }
 
     private void rotate(Context ctx, LedgerTarget target) throws IOException {
-        KeyRotation rotation =
-                maintenance.of(target).rotateKey(HttpArguments.body(ctx, "lost").flag("lost", false));
+        JsonBody body = HttpArguments.body(ctx, "lost", "prepare");
+        boolean lost = body.flag("lost", false);
+        boolean prepare = body.flag("prepare", false);
+        if (lost && prepare) {
+            throw HttpProblem.invalid("lost cannot be combined with prepare: a lost key cannot sign in the meantime");
+        }
+        KeyChange change = lost ? KeyChange.REPLACE_LOST : prepare ? KeyChange.PREPARE : KeyChange.ROTATE;
+        KeyRotation rotation = maintenance.of(target).changeKey(change, "");
         HttpReplies.success(ctx, json -> {
             json.writeStringField("vkey", rotation.key().toString());
             RecordJson.field(json, "retired", rotation.retired());

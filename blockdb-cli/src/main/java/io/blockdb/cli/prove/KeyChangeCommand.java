@@ -1,0 +1,177 @@
+package io.blockdb.cli.prove;
+
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteShards;
+import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.KeyChange;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The base class of the commands that change the signing keys of all shards. */
+abstract class KeyChangeCommand extends BaseCommand {
+    /** How the engine refuses to replace a key that can sign. */
+    private static final String NOTHING_LOST = "no key is lost";
+
+    @Option(
+            names = "--receipt",
+            paramLabel = "FILE",
+            description = "Write the receipt of the new key's entry, under a checkpoint that the old key signed.")
+    private @Nullable Path receiptFile;
+
+    @Option(
+            names = "--author",
+            paramLabel = "NAME",
+            defaultValue = "",
+            description = "Who changes the key; default: no name. A server records the logged-in principal.")
+    private String author;
+
+    @Mixin
+    private LedgerOption ledger;
+
+    /**
+     * A ledger to change.
+     *
+     * @param name what messages call it
+     * @param others the other members that hold it
+     */
+    private record Target(DatabaseProvider source, String name, Set<String> others) {}
+
+    /** Changes the keys, and prints the new ones. */
+    final void change(KeyChange change) throws IOException {
+        if (change == KeyChange.REPLACE_LOST && receiptFile != null) {
+            throw new UsageException("--receipt cannot be combined with --lost: no older key signs for the new one");
+        }
+        if (!author.isEmpty() && root().remote()) {
+            throw new UsageException("--author: a server records the logged-in principal as the author");
+        }
+        ReceiptFile.check(receiptFile);
+        List<DatabaseProvider> all = ledger.all(database());
+        if (all.size() > 1 && receiptFile != null) {
+            throw new UsageException("--receipt is about one ledger, and each shard has its own: add --ledger ID");
+        }
+        List<KeyRotation> done = new ArrayList<>();
+        if (all.size() == 1) {
+            all.get(0).signing(db -> change(db, change, isShard(db), done));
+        } else {
+            changeEach(targets(all, change), change, done);
+        }
+        if (done.isEmpty()) {
+            messages().note(NOTHING_LOST + ", so nothing was changed");
+        } else if (receiptFile != null) {
+            Receipt handover = done.get(0).handover();
+            if (handover == null) {
+                throw new IOException("there is no receipt to write: no older key signed for the new one");
+            }
+            ReceiptFile.write(receiptFile, handover);
+        }
+    }
+
+    private static boolean isShard(Database db) throws IOException {
+        return db instanceof EmbeddedDatabase local && local.database().shard().layout() != null;
+    }
+
+    /** A shard that fails does not keep the others from signing again. */
+    private void changeEach(List<Target> targets, KeyChange change, List<KeyRotation> done) throws IOException {
+        IOException first = null;
+        for (Target target : targets) {
+            try {
+                target.source().signing(db -> change(db, change, true, done));
+            } catch (IOException e) {
+                messages().note(target.name() + " has failed" + (first == null ? "" : ": " + ErrorReport.text(e)));
+                first = first == null ? e : first;
+            }
+        }
+        if (first != null) {
+            throw first;
+        }
+    }
+
+    /**
+     * Returns whether the key was changed.
+     *
+     * @param shard whether it is no error that the ledger has not lost its key
+     */
+    private boolean change(Database db, KeyChange change, boolean shard, List<KeyRotation> done) throws IOException {
+        KeyRotation rotation;
+        try {
+            rotation = db.maintenance().changeKey(change, author);
+        } catch (IllegalArgumentException e) {
+            if (shard && String.valueOf(e.getMessage()).startsWith(NOTHING_LOST)) {
+                return false;
+            }
+            throw e;
+        }
+        for (VerifierKey retired : rotation.retired()) {
+            messages().note("key " + retired.keyId() + " is retired; what it signed stays valid");
+        }
+        if (rotation.handover() == null && done.stream().allMatch(earlier -> earlier.handover() != null)) {
+            messages()
+                    .note(
+                            "no older key signed for the new one: give the new key to every verifier yourself. 'key' prints"
+                                    + " all keys, also those of other members");
+        }
+        out().line(rotation.key().toString());
+        return done.add(rotation);
+    }
+
+    /**
+     * The shards to change. A server would pass on the request for a shard that it does not hold, and not always to the
+     * same member. So only lost keys are replaced there.
+     */
+    private List<Target> targets(List<DatabaseProvider> all, KeyChange change) throws IOException {
+        RemoteDatabase server = RemoteShards.serverOf(database());
+        ShardHolders holders = server == null || change == KeyChange.REPLACE_LOST ? null : ShardHolders.ask(server);
+        List<Target> targets = new ArrayList<>();
+        List<Integer> elsewhere = new ArrayList<>();
+        for (int i = 0; i < all.size(); i++) {
+            DatabaseProvider source = all.get(i);
+            String name = server == null ? String.valueOf(source.directory()) : "shard " + i;
+            if (holders == null || holders.isHere(i)) {
+                targets.add(new Target(source, name, holders == null ? Set.of() : holders.others(i)));
+            } else {
+                elsewhere.add(i);
+            }
+        }
+        if (targets.isEmpty()) {
+            throw new IOException("this server holds no shard now. 'cluster status' shows the members that do");
+        }
+        if (!elsewhere.isEmpty()) {
+            messages()
+                    .note("this member has no keys of shards " + elsewhere + ": run the command on their members too");
+        }
+        return change == KeyChange.ROTATE ? preparedOrAll(targets) : targets;
+    }
+
+    /** A rotation that has ended halfway is repeated. It must not give the finished shards keys that nobody knows. */
+    private List<Target> preparedOrAll(List<Target> targets) throws IOException {
+        List<Target> prepared = new ArrayList<>();
+        for (Target target : targets) {
+            List<String> names = target.source().reading(db -> db.proofs().keys()).stream()
+                    .filter(key -> key.active() && !target.others().contains(key.node()))
+                    .map(LedgerKey::node)
+                    .toList();
+            if (Set.copyOf(names).size() < names.size()) {
+                prepared.add(target);
+            }
+        }
+        if (!prepared.isEmpty() && prepared.size() < targets.size()) {
+            messages().note("only the shards with a prepared key are changed; repeat the command to change all");
+        }
+        return prepared.isEmpty() ? targets : prepared;
+    }
+}

@@ -1,0 +1,100 @@
+package io.blockdb.cli.prove;
+
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.service.SavedKeys;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code key load}: puts saved private keys back into the shards that they belong to. */
+@Command(
+        name = "load",
+        description = "Put saved private keys back, each into its shard.",
+        footer = {
+            "",
+            "The files may have any names. Keys that are retired, or that belong to other ledgers, are left out. Run it",
+            "as the user of the server, which may keep running. Never load the keys into a trial restore: it would",
+            "sign a second history.",
+            "",
+            "Examples:",
+            "  blockdb-cli -d books key load saved-keys",
+            "  blockdb-cli -d node1 key load keys-of-node1 keys-of-node2 --member node1"
+        })
+final class KeyLoadCommand extends BaseCommand {
+    private static final String WHEN_LOST = "If it is lost for good, 'key rotate --lost' adds a new one";
+
+    @Parameters(arity = "1..*", paramLabel = "FOLDER", description = "A folder of 'key save', or one key file.")
+    private List<Path> places = List.of();
+
+    @Option(
+            names = "--member",
+            paramLabel = "NAME",
+            description = "Whose keys to take, where the folders have those of several members for one ledger.")
+    private @Nullable String member;
+
+    @Override
+    public Integer call() throws IOException {
+        root().requireDirectory("key load", "run it with -d on the server's machine");
+        SavedKeys saved = SavedKeys.read(places);
+        Map<Path, List<LedgerKey>> chosen = new LinkedHashMap<>();
+        Set<String> names = new TreeSet<>();
+        List<String> notes = new ArrayList<>();
+        for (DatabaseProvider ledger : LedgerOption.each(database())) {
+            Path directory = Objects.requireNonNull(ledger.directory());
+            List<LedgerKey> keys = ledger.reading(db -> db.proofs().keys());
+            List<LedgerKey> usable =
+                    keys.stream().filter(key -> key.active() && saved.has(key)).toList();
+            usable.forEach(key -> names.add(key.node()));
+            SavedKeys own = SavedKeys.inLedger(directory, keys);
+            if (!usable.isEmpty()) {
+                chosen.put(directory, ofOneMember(usable));
+            } else if (keys.stream().noneMatch(key -> key.active() && own.has(key))) {
+                notes.add(directory + " still has no private key. " + WHEN_LOST);
+            }
+            if (usable.isEmpty() && keys.stream().anyMatch(saved::has)) {
+                notes.add("the saved keys of " + directory + " are retired, and sign no more");
+            }
+        }
+        notes.forEach(messages()::note);
+        if (chosen.isEmpty()) {
+            throw new IOException("nothing was loaded: no file in " + places + " has an active key of this database."
+                    + " 'key --output table' shows the ids of the active keys");
+        }
+        if (member != null && !names.contains(member)) {
+            throw new UsageException("--member: expected one of " + Text.printable(names.toString()) + ", found '"
+                    + Text.printable(member) + "'");
+        }
+        for (Map.Entry<Path, List<LedgerKey>> ledger : chosen.entrySet()) {
+            for (LedgerKey key : ledger.getValue()) {
+                out().line(saved.loadInto(ledger.getKey(), key).toString());
+            }
+        }
+        return ExitCode.DONE;
+    }
+
+    /** A server with the keys of two members could sign for both. A shard that the named member lacked takes another's. */
+    private List<LedgerKey> ofOneMember(List<LedgerKey> keys) {
+        List<String> names = keys.stream().map(LedgerKey::node).distinct().toList();
+        if (names.size() > 1 && member == null) {
+            throw new UsageException("the saved keys belong to the members " + Text.printable(String.join(", ", names))
+                    + ", and a server may have those of only one. Add --member with the name that this server gets");
+        }
+        String name = names.contains(member) ? member : names.get(0);
+        return keys.stream().filter(key -> key.node().equals(name)).toList();
+    }
+}

@@ -1,0 +1,158 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.client.Batch;
+import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.Key;
+import io.blockdb.testing.Directories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** All copies of shard 1 are lost. The operator runs the commands of the recipe in docs/shards.md. */
+final class LostShardTest {
+    private static final int KEYS = 6;
+
+    @TempDir
+    private Path temp;
+
+    @Test
+    void theShardComesBackAndSignsWithANewKey() throws Exception {
+        recover(false);
+    }
+
+    @Test
+    @Tag("full")
+    void theShardComesBackAndSignsWithItsSavedKey() throws Exception {
+        recover(true);
+    }
+
+    @Test
+    @Tag("full")
+    void aTableThatTheShardHasLostIsWholeInANewDatabase() throws Exception {
+        try (Site site = new Site(temp, 2)) {
+            site.start(List.of("a"), Map.of("database.backup_dir", site.path("backups")));
+            String url = site.url("a");
+            site.run("--url", url, "backup", "nightly");
+            site.run("--url", url, "table", "create", "people", "--policy", "versioned", "--erasable");
+            site.run("--url", url, "index", "create", "people", "town", "--field", "town");
+            site.run("--url", url, "hold", "place", "case-17", "--table", "people", "--reason", "court order");
+            IntStream.range(0, KEYS).forEach(i -> site.run("--url", url, "put", "k" + i, "{}", "--table", "people"));
+            loseAndRestoreShard(site);
+            site.run("--url", url, "key", "rotate", "--lost");
+            assertTrue(lostTransactions(site).contains("put 'people' in table _tables"));
+
+            site.run("--url", url, "export", "--definitions", "--output", site.path("move.jsonl"));
+            site.run("-d", site.path("new"), "import", "--definitions", site.path("move.jsonl"));
+
+            String tables = site.run("-d", site.path("new"), "table", "list").out();
+            assertTrue(tables.contains("\"people\",\"policy\":\"versioned\",\"erasable\":true"), tables);
+            assertTrue(site.run("-d", site.path("new"), "hold", "list").out().contains("case-17"));
+        }
+    }
+
+    private void recover(boolean keysSaved) throws Exception {
+        String recipe =
+                Files.readString(Path.of("../docs/shards.md")).split("## If all copies of a shard are lost", 2)[1];
+        try (Site site = new Site(temp, 2)) {
+            site.start(List.of("a"), Map.of("database.backup_dir", site.path("backups")));
+            write(site, "old", 0);
+            String url = site.url("a");
+            String oldReceipt = site.save("old", site.eventually("--url", url, "receipt", "old-0"));
+            site.run("-d", site.path("a"), "key", "save", site.path("saved-keys"));
+            site.run("--url", url, "backup", "nightly");
+            // The first key chooses the home, so both shards are the home of some transactions.
+            Map<String, String> torn = new LinkedHashMap<>();
+            IntStream.range(0, KEYS).forEach(first -> torn.put(write(site, "torn" + first, first), "torn" + first));
+            site.run("--url", url, "export"); // All parts are written afterwards.
+            loseAndRestoreShard(site);
+            site.follow(
+                    recipe,
+                    keysSaved ? "key load FOLDER" : "key rotate --lost",
+                    Map.of("DIR", site.path("c"), "FOLDER", site.path("saved-keys"), "URL", url));
+            String trusted = site.save("new.vkey", site.follow(recipe, "URL key", Map.of("URL", url)));
+
+            site.run("check", oldReceipt, "--key", trusted);
+            write(site, "new", 0);
+            for (int i = 0; i < KEYS; i++) {
+                for (String key : List.of("old-" + i, "new-" + i)) {
+                    site.run(
+                            "check", site.save("new", site.eventually("--url", url, "receipt", key)), "--key", trusted);
+                }
+            }
+            checkLostTransactions(site, torn);
+        }
+    }
+
+    /** Ends with step 3 of the recipe. */
+    private static void loseAndRestoreShard(Site site) throws Exception {
+        site.stop();
+        loseShard(Path.of(site.path("a")));
+        site.run("-d", site.path("a"), "cluster", "recover", "--yes");
+        site.run("-d", site.path("c"), "restore", site.path("backups/nightly"));
+        site.start(List.of("a", "c"), Map.of());
+    }
+
+    private static String lostTransactions(Site site) throws IOException {
+        return Files.readString(Path.of(site.path("a"), "raft/LOST_TRANSACTIONS"));
+    }
+
+    /** As in a larger cluster, where a member holds only some shards. */
+    private static void loseShard(Path member) throws IOException {
+        List<Path> lost = new ArrayList<>(List.of(member.resolve("shards/1"), member.resolve("raft/shard-1")));
+        try (Stream<Path> groups = Files.list(member.resolve("raft/groups"))) {
+            groups.filter(group -> group.toString().endsWith("0001")).forEach(lost::add);
+        }
+        for (Path directory : lost) {
+            Directories.delete(directory);
+        }
+    }
+
+    /** Writes a batch, and returns its transaction. */
+    private static String write(Site site, String prefix, int first) {
+        Batch batch = new Batch();
+        IntStream.range(0, KEYS).forEach(i -> batch.put(Key.of(prefix + "-" + (first + i) % KEYS), "1"));
+        try (BlockDbClient client = BlockDbClient.builder(site.url("a")).build()) {
+            return client.write(batch).transaction();
+        }
+    }
+
+    /** @param torn the prefix of its keys, by the id of a transaction */
+    private static void checkLostTransactions(Site site, Map<String, String> torn) throws IOException {
+        String file = lostTransactions(site);
+        assertTrue(file.contains("missing in shard 1: the commit"), file);
+        assertTrue(file.matches("(?s).*missing in shard 1: [0-9] write.*"), file);
+        for (String entry : file.split("\n(?! )", -1)) {
+            String id = entry.lines().findFirst().orElse("");
+            String prefix = torn.remove(id);
+            if (id.isEmpty() || prefix == null) {
+                assertEquals("", entry, file);
+                continue;
+            }
+            for (int i = 0; i < KEYS; i++) {
+                String key = prefix + "-" + i;
+                assertEquals(
+                        site.attempt("--url", site.url("a"), "get", key).exit() == 0,
+                        entry.contains("survived in shard 0: put '" + key + "' in table default, sequence "),
+                        key + " in " + entry);
+            }
+            assertTrue(entry.contains("missing in shard 1: "), entry);
+            for (String member : List.of("a", "c")) {
+                String state = site.get(member, "/api/v1/tx/" + id);
+                assertTrue(state.contains("\"state\":\"committed\""), state);
+            }
+        }
+        assertEquals(Map.of(), torn, file);
+    }
+}

@@ -17,6 +17,8 @@ RECEIPT.json may also be the bundle of a transaction. The keys may belong to sev
 each. Each --key is one signer: its keys, including retired ones, separated by commas or line feeds, or a file with
 them. With a threshold above 1, a single --key lists all signers: one in each line, or in each paragraph if it has empty
 lines. FILE '-' reads standard input.
+--key may also be the output of 'blockdb-cli key list', which names all signers and ends the retired keys. What a
+retired key has signed is fully proved only with --consistency, the output of 'prove-consistency --to KEY_LIST'.
 POLICY is a C2SP tlog-policy, or lists the keys of witnesses that must all have cosigned. --stamp-ca demands a time
 stamp, and runs the program openssl to check it.
 PROOF.json is {"old_size": m, "new_size": n, "proof": ["base64", ...], "checkpoint": "the newer note"}; the last field
@@ -39,6 +41,7 @@ import base64
 import binascii
 import calendar
 import contextlib
+import copy
 import datetime
 import functools
 import hashlib
@@ -215,10 +218,57 @@ class NoteKey:
         require(not has_small_order(point), "a public key has small order")
 
 
+class KeyEnd(NamedTuple):
+    """Where a key list ends a key. The key counts only for the blocks of this tree."""
+
+    size: int
+    root: bytes
+    stolen: bool
+
+
 class VerifierKey(NoteKey):
+    """A key of a ledger. If it comes from a key list, its end may follow: "VKEY until SIZE ROOT [stolen]"."""
+
     def __init__(self, text: str) -> None:
-        super().__init__(text, 1)
+        key, until, end = text.partition(" until ")
+        super().__init__(key, 1)
         check_origin(self.name)
+        self.end: KeyEnd | None = None
+        if until:
+            found = re.fullmatch(r"([1-9][0-9]{0,15}) (\S{43}=)( stolen)?", end)
+            size, root, stolen = present(found, f"the end of key {self.key_id} is not a size and a root").groups()
+            self.end = KeyEnd(int(size), canonical_base64(root, "a root of the key list"), bool(stolen))
+            require(self.end.size <= NUMBER_MAX and len(self.end.root) == 32, f"the end of key {self.key_id} is wrong")
+
+
+class RetiredKeys:
+    """Lets retired keys count for evidence about the past (LEDGER.md, section Key list).
+
+    `paths` gives the consistency proofs that may lead from a checkpoint to the end of a key. If a checkpoint is neither
+    proved nor disproved, the reason is added to `unproved`. Without that list, the checkpoint is refused.
+    """
+
+    def __init__(
+        self, paths: Callable[[Checkpoint, KeyEnd], list[list[bytes]]], unproved: list[str] | None = None
+    ) -> None:
+        self.paths, self.unproved = paths, unproved
+
+    @staticmethod
+    def with_proofs(texts: Iterable[str], unproved: list[str] | None = None) -> RetiredKeys:
+        """Takes the outputs of 'prove-consistency'."""
+        with reading():
+            found = [parse_json(line) for text in texts for line in saved_lines(text)]
+            require(all({"old_size", "new_size", "proof"} <= set(each) for each in found), "it is no consistency proof")
+            proofs = [((number(each, "old_size"), number(each, "new_size")), hashes(each, "proof")) for each in found]
+        return RetiredKeys(
+            lambda checkpoint, end: [path for sizes, path in proofs if sizes == (checkpoint.tree_size, end.size)],
+            unproved,
+        )
+
+    def leave_open(self, reason: str) -> None:
+        reasons = present(self.unproved, reason)
+        if reason not in reasons:
+            reasons.append(reason)
 
 
 def check_origin(text: str) -> None:
@@ -236,7 +286,14 @@ class Signers:
         every = [key for keys in self.signers for key in keys]
         require(len({key.key_id for key in every}) == len(every), "two keys have the same key_id")
         require(len({key.name for key in every}) == 1, "the keys belong to different ledgers")
+        ends = {key.end[:2] for key in every if key.end}
+        require(len(dict(ends)) == len(ends), "the key list has two roots for one size")
         self.name = every[0].name
+        self.retired: RetiredKeys | None = None  # Without it, only current keys count.
+
+    def count(self, keys: list[VerifierKey]) -> int:
+        """The number of signers that have one of these keys."""
+        return sum(any(key in keys for key in own) for own in self.signers)
 
 
 class Keyring:
@@ -248,6 +305,17 @@ class Keyring:
         for name in {key.split("+")[0] for keys in signers for key in keys}:
             own = [[key for key in keys if key.split("+")[0] == name] for keys in signers]
             self.ledgers[name] = Signers([keys for keys in own if keys], threshold, holds)
+
+    def all_keys(self) -> list[VerifierKey]:
+        return [key for ledger in self.ledgers.values() for keys in ledger.signers for key in keys]
+
+    def for_the_past(self, retired: RetiredKeys) -> Keyring:
+        """The same keys, but a retired key counts up to its end."""
+        past = copy.copy(self)
+        past.ledgers = {name: copy.copy(signers) for name, signers in self.ledgers.items()}
+        for signers in past.ledgers.values():
+            signers.retired = retired
+        return past
 
     def of(self, note: Any) -> Signers:
         origin = parse_checkpoint(note).origin
@@ -304,23 +372,62 @@ class Checkpoint:
     def lines_of(self, name: str, key_id: str) -> list[bytes]:
         return [line[2] for line in self.signatures if line[:2] == (name, key_id)]
 
-    def verify(self, signers: Signers) -> None:
+    def verify(self, signers: Signers, with_ends: bool = True) -> None:
+        """Checks the signatures. Leave out the ends only for the beginning of a checkpoint that is verified."""
         require(
             self.origin == signers.name, f"the checkpoint belongs to ledger {self.origin}, the keys to {signers.name}"
         )
-        signed = 0
-        for keys in signers.signers:
-            counts = False
-            for key in keys:
-                for name, key_id, signature in self.signatures:
-                    if name == key.name and key_id == key.key_id:
-                        require(
-                            signers.holds(key.public_key, self.text.encode(), signature),
-                            f"the signature of key {key_id} is invalid",
-                        )
-                        counts = True
-            signed += counts
-        require(signed >= signers.threshold, f"{signed} signers have signed, {signers.threshold} are needed")
+        signed = []
+        for key in itertools.chain(*signers.signers):
+            for signature in self.lines_of(key.name, key.key_id):
+                require(
+                    signers.holds(key.public_key, self.text.encode(), signature),
+                    f"the signature of key {key.key_id} is invalid",
+                )
+                signed.append(key)
+        current = [key for key in signed if not (key.end and with_ends)]
+        if signers.count(current) >= signers.threshold:
+            return
+        in_time = [key for key in signed if not key.end or key.end.size >= self.tree_size]
+        if not signers.retired or signers.count(in_time) < signers.threshold:
+            raise Refused(self.too_few(signers, signed, in_time if signers.retired else current))
+        self.verify_retired(signers, in_time, signers.retired)
+
+    def verify_retired(self, signers: Signers, keys: list[VerifierKey], retired: RetiredKeys) -> None:
+        """One proof is enough. The smallest tree of the list is the beginning of the others."""
+        end = min(key.end for key in keys if key.end)
+        who = "retired key " + ", ".join(key.key_id for key in keys if key.end)
+        paths = [[]] if end.size == self.tree_size else retired.paths(self, end)
+        if not paths:
+            missing = f"there is no consistency proof from its {self.tree_size} blocks to the {end.size} of the list"
+            honest = [key for key in keys if not (key.end and key.end.stolen)]
+            stolen = ", ".join(key.key_id for key in keys if key not in honest)
+            require(signers.count(honest) >= signers.threshold, f"stolen key {stolen} has signed it, and {missing}")
+            retired.leave_open(f"{who} has signed it, and {missing}")
+            return
+        require(
+            any(consistency_holds(self.tree_size, end.size, self.root, end.root, path) for path in paths),
+            f"{who} has signed it, and it does not lead to the root that the key list has for {end.size} blocks. "
+            "It belongs to another history, or the proof is wrong",
+        )
+        if self.text.count("\n") > 3:
+            retired.leave_open(f"{who} has signed a seal or a confirmation, and no proof can vouch for those")
+
+    def too_few(self, signers: Signers, signed: list[VerifierKey], counted: list[VerifierKey]) -> str:
+        """Says which signatures do not count, and why."""
+        reason = f"{signers.count(counted)} signers have signed, {signers.threshold} are needed"
+        for key in signed:
+            if key.end and key not in counted:
+                reason += f". Key {key.key_id} is {'stolen' if key.end.stolen else 'retired'}" + (
+                    f": it counts up to {key.end.size} blocks, and has signed {self.tree_size}"
+                    if key.end.size < self.tree_size
+                    else ", and this answer needs a current key"
+                )
+        known = {key.key_id for key in itertools.chain(*signers.signers)}
+        others = sorted({key_id for name, key_id, _ in self.signatures if name == self.origin} - known)
+        if others:
+            reason += f". Signed by another key, {', '.join(others)}. That is a rotation or a forgery: ask the owner"
+        return reason
 
 
 cached_checkpoint = functools.lru_cache(maxsize=16)(Checkpoint)
@@ -807,7 +914,7 @@ def verify_consistency(
     with reading():
         require({"old_size", "new_size", "proof"} <= set(fields), "the proof lacks old_size, new_size or proof")
     old, new = Checkpoint(old_note), Checkpoint(new_note)
-    old.verify(signers)
+    old.verify(signers, with_ends=False)
     new.verify(signers)
     require(
         number(fields, "old_size") == old.tree_size and number(fields, "new_size") == new.tree_size,
@@ -1281,6 +1388,27 @@ def keys_in(text: str) -> list[str]:
     return list(filter(None, re.split(r"(?<=\+[A-Za-z0-9+/]{44}),|[\s\ufeff]+,?", text)))
 
 
+def listed_signers(texts: list[str]) -> list[list[str]] | None:
+    """The signers of a key list, with the end after each retired key. None if the texts have plain keys."""
+    if all(keys_in(text)[:3] != ["blockdb", "key", "list"] for text in texts):
+        return None
+    require(len(texts) == 1, "a key list names all signers, so give no other key beside it")
+    text = " ".join(keys_in(texts[0])[3:]) + " "
+    require(text.startswith("1 "), "the version of the key list is not 1: this verifier may be too old")
+    line = re.compile(r"(?:ledger (\S+) )?key ([!-+\--~]+) (\S+(?: until \S+ \S+(?: stolen)?)?) ")
+    signers: dict[tuple[str, str], list[str]] = {}
+    origin, at = "", 2
+    while not signers or at < len(text):
+        found = present(line.match(text, at), f"the key list has no 'key NAME VKEY' at '{text[at : at + 60]}'")
+        if found[1]:
+            origin = found[1]
+            require(all(known[-32:] != origin[-32:] for known, _ in signers), f"the key list names {origin} twice")
+        require(found[3].startswith(origin + "+"), "the key list has a key that is not listed under its ledger")
+        signers.setdefault((origin, found[2]), []).append(found[3])
+        at = found.end()
+    return list(signers.values())
+
+
 def signers_in(options: list[str], threshold: int) -> list[list[str]]:
     """The keys of each signer. One signer cannot reach a threshold above 1, so then a single text lists several."""
     texts = [
@@ -1288,6 +1416,9 @@ def signers_in(options: list[str], threshold: int) -> list[list[str]]:
         for option in options
     ]
     texts = ["\n".join(bare_lines(text)).strip() for text in texts]
+    listed = listed_signers(texts)
+    if listed:
+        return listed
     if threshold > 1 and len(texts) == 1:
         by_line = "\n\n" not in texts[0]
         texts = re.split("\n" if by_line else "\n\n+", texts[0])
@@ -1349,9 +1480,16 @@ def show_entry(entry: Entry) -> str:
     return f"{'deletion' if entry.kind == 2 else 'put'} of key {show(entry.key)} in table '{printable(entry.table)}'"
 
 
-def print_bundle(parts: list[Part], policy: Policy | None, roots: str | None) -> None:
+def print_verdict(valid: str, claim: str, unproved: list[str]) -> None:
+    """The first lines for a file that has passed its checks."""
+    print(("proved only in part. A retired key says: " if unproved else valid) + claim)
+    for reason in unproved:
+        print(f"  not proved: that it was signed before the key ended. The {reason}")
+
+
+def print_bundle(parts: list[Part], policy: Policy | None, roots: str | None, unproved: list[str]) -> None:
     confirmed = [endorsements(part.checkpoint, policy, roots) for part in parts]
-    print(f"the receipt is valid: all of transaction {show(parts[0].outcome.key)} has happened")
+    print_verdict("the receipt is valid: ", f"all of transaction {show(parts[0].outcome.key)} has happened", unproved)
     for part, lines in zip(parts, confirmed):
         for _, sequence, entry in part.placed:
             print(
@@ -1398,7 +1536,7 @@ def show_answer(question: Question, count: int) -> str:
     return f"{listed} from {key}" + ("" if question.end is None else f" to before {show(question.end)}")
 
 
-def print_state(saved: Iterator[str], question: Question, keyring: Keyring) -> None:
+def print_state(saved: Iterator[str], question: Question, keyring: Keyring, unproved: list[str]) -> None:
     answer, now = StateAnswer(question, keyring), time.time_ns() // 1000
     revisions, late, texts = [], [], list(saved)
     cut = CUT.fullmatch("".join(texts[-1].split())) if texts else None
@@ -1417,7 +1555,8 @@ def print_state(saved: Iterator[str], question: Question, keyring: Keyring) -> N
         for each in with_late(sorted(revisions, key=position_of), late, question)
         if question.kind == "history" or each.exists_at(now)
     ]
-    print(f"the proof is valid: in table '{printable(question.table)}', {show_answer(question, len(lines))}")
+    claim = f"in table '{printable(question.table)}', {show_answer(question, len(lines))}"
+    print_verdict("the proof is valid: ", claim, unproved)
     for line in lines:
         print(line)
     for end in ends:
@@ -1456,7 +1595,10 @@ def main() -> int:
             action="append",
             required=True,
             metavar="VKEY[,VKEY...]",
-            help="a signer's keys, or a file with them",
+            help="a signer's keys, or a file with them, or a key list",
+        )
+        command.add_argument(
+            "--consistency", action="append", default=[], metavar="FILE", help="leads to the end of a retired key"
         )
         command.add_argument("--threshold", type=int, default=1)
     arguments = parser.parse_args()
@@ -1467,7 +1609,9 @@ def main() -> int:
         try:
             keyring = Keyring(signers_in(arguments.key, arguments.threshold), arguments.threshold)
         except Refused as refused:
-            parser.error(f"--key, --threshold: {refused}")
+            parser.error(f"--key, --threshold: {printable(refused)}")
+        unproved: list[str] = []
+        keyring = keyring.for_the_past(RetiredKeys.with_proofs(list(map(read_text, arguments.consistency)), unproved))
         try:
             demanded = getattr(arguments, "witnesses", None)
             policy = None if demanded is None else Policy(read_text(demanded))
@@ -1478,7 +1622,7 @@ def main() -> int:
                 question = question_in(arguments)
             except Refused as refused:
                 parser.error(printable(refused))
-            print_state(saved_lines(read_text(arguments.pages)), question, keyring)
+            print_state(saved_lines(read_text(arguments.pages)), question, keyring, unproved)
             return 0
         text = (
             saved_json(read_text(arguments.receipt))
@@ -1489,12 +1633,12 @@ def main() -> int:
         if "bundle" in fields:
             if arguments.value:
                 parser.error("--value is for the receipt of one entry, not for a bundle")
-            print_bundle(verify_bundle(text, keyring), policy, arguments.stamp_ca)
+            print_bundle(verify_bundle(text, keyring), policy, arguments.stamp_ca, unproved)
         elif arguments.command == "receipt":
             value = read(arguments.value) if arguments.value else None
             entry, header, value, checkpoint = verify_receipt(text, keyring.of(fields.get("checkpoint")), value)
             confirmed = endorsements(checkpoint, policy, arguments.stamp_ca)
-            print(f"the receipt is valid: {show_entry(entry)}")
+            print_verdict("the receipt is valid: ", show_entry(entry), unproved)
             print(f"  author:     {printable(entry.author or '(none)')}")
             print(f"  time:       {moment(header.timestamp)}, by the writer's clock")
             print(f"  expires:    {moment(entry.expires_at) if entry.expires_at else 'never'}")
@@ -1511,7 +1655,8 @@ def main() -> int:
                 saved_json(read_text(arguments.proof)),
                 keyring.of(text),
             )
-            print(f"the ledger of {new.tree_size} blocks grew out of the one of {old.tree_size} blocks")
+            claim = f"the ledger of {new.tree_size} blocks grew out of the one of {old.tree_size} blocks"
+            print_verdict("", claim, unproved)
     except (Unreadable, OSError) as error:
         print(f"cannot read: {printable(error)}. Nothing is proved or disproved", file=sys.stderr)
         return 3

@@ -11,6 +11,7 @@ import {
   checkGrowth,
   checkSignatures,
   convictedKeys,
+  forThePast,
   ledgerOf,
   parseCheckpoint,
   parseGrowth,
@@ -192,15 +193,39 @@ export class TrustedLedger {
   }
 
   /**
+   * The signers for one call about the past. A retired key counts if the server proves that its checkpoint leads to its end.
+   *
+   * @param {AbortSignal} [signal]
+   */
+  signersOfThePast(signal) {
+    /** @type {Map<string, Promise<ReturnType<typeof parseGrowth>[]>>} */
+    const fetched = new Map();
+    return forThePast(this.signers, {
+      proofs: ({ note, size }, end) => {
+        const query = { ledger: this.parameter, from: size, to: end.size };
+        const proofs =
+          fetched.get(note) ??
+          this.#http.send({ path: "ledger/consistency", query, signal }, parseGrowth).then(
+            (proof) => [proof],
+            (error) => (isDenial(error) ? [] : Promise.reject(error)),
+          );
+        fetched.set(note, proofs);
+        return proofs;
+      },
+    });
+  }
+
+  /**
    * @param {Note} received
    * @param {string} evidence
+   * @param {Key[][]} [signers] by default, only current keys count
    */
-  async checkSigned(received, evidence) {
+  async checkSigned(received, evidence, signers = this.signers) {
     if (ledgerOf(received.origin) !== this.id) {
       throw new UnprovedError(`the proof must come from ledger ${this.id}, but is from ${received.origin}`, evidence);
     }
     try {
-      await checkSignatures(received, this.signers, this.threshold);
+      await checkSignatures(received, signers, this.threshold);
     } catch (error) {
       if (!(error instanceof Refused)) {
         throw error;
@@ -210,8 +235,7 @@ export class TrustedLedger {
       if (remembered && (await convictedKeys(remembered, received, this.signers.flat())).length > 0) {
         throw await twoRoots(remembered, received, this.signers);
       }
-      const advice = "if the ledger's key was rotated, give the client the old and the new key";
-      throw new Unsigned(`the checkpoint is not valid: ${error.message}; ${advice}`, evidence, error);
+      throw new Unsigned(`the checkpoint is not valid: ${error.message}`, evidence, error);
     }
   }
 

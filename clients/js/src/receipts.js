@@ -45,10 +45,11 @@ export function fetchReceipt(http, call) {
  * @param {Served} served
  * @param {Note} [before] the checkpoint that was remembered when the call asked
  * @param {AbortSignal} [signal]
+ * @param {TrustedLedger["signers"]} [signers] by default, only current keys count
  */
-export async function acceptReceipt(ledger, { receipt, text }, before, signal) {
-  await ledger.checkSigned(receipt.checkpoint, text);
-  const proved = await proving(checkParsed(receipt, ledger.signers, ledger.threshold), text);
+export async function acceptReceipt(ledger, { receipt, text }, before, signal, signers = ledger.signers) {
+  await ledger.checkSigned(receipt.checkpoint, text, signers);
+  const proved = await proving(checkParsed(receipt, signers, ledger.threshold), text);
   await ledger.advance(receipt.checkpoint, before, signal);
   return { ...proved, text };
 }
@@ -132,7 +133,8 @@ export class Prover {
       if (witnesses) {
         await proving(checkWitnesses(receipt.checkpoint, witnesses), text);
       }
-      const proved = await acceptReceipt(ledger, served, before, signal);
+      const signers = witnesses ? ledger.signersOfThePast(signal) : undefined;
+      const proved = await acceptReceipt(ledger, served, before, signal, signers);
       this.note(ledger, receipt.checkpoint);
       return proved;
     };

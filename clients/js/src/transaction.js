@@ -335,7 +335,13 @@ export async function transact({ http, reads, writes }, work, options) {
     const began = performance.now();
     // The nonce tells the evidence of this transaction from that of an equal, older one.
     const nonce = prover && !readOnly ? randomHex(8) : undefined;
-    const call = { path: "tx", body: { read_only: readOnly, nonce, on_behalf_of: onBehalfOf, reference }, signal };
+    const query = nonce ? await prover?.trust.trustedKeys(signal) : undefined;
+    const call = {
+      path: "tx",
+      query,
+      body: { read_only: readOnly, nonce, on_behalf_of: onBehalfOf, reference },
+      signal,
+    };
     const id = await http.json(call, (begun) => begun.text("tx_id"));
     if (nonce && !id.endsWith(nonce)) {
       throw new UnprovedError(`the server has not begun a new transaction: the id ${id} lacks the nonce ${nonce}`);

@@ -4,7 +4,7 @@ import { cosignedIfNeeded, proving, TrustedLedger } from "./ledger.js";
 import { acceptReceipt, fetchReceipt } from "./receipts.js";
 import { ledgerOf, parseSigners } from "./verifier/checkpoint.js";
 import { LAYOUT_KEY, LAYOUT_TABLE, parseLayout, shardOf } from "./verifier/layout.js";
-import { keysIn } from "./verifier/saved.js";
+import { isKeyList, keysIn } from "./verifier/saved.js";
 
 /**
  * @import { Http } from "./http.js"
@@ -12,6 +12,25 @@ import { keysIn } from "./verifier/saved.js";
  * @import { Key } from "./verifier/checkpoint.js"
  * @typedef {{ids: string[], signers: Key[][]}} GivenKeys the user's signers, and the ledgers of their keys
  */
+
+/** More ids would make the request line too long for some proxies. The write then goes without them. */
+const KEY_IDS_MAX = 400;
+
+/**
+ * The texts of each signer's keys.
+ *
+ * @param {string | readonly string[]} keys
+ */
+function signersOf(keys) {
+  try {
+    if (typeof keys === "string" || keys.some(isKeyList)) {
+      return keysIn(typeof keys === "string" ? keys : keys.join("\n"));
+    }
+    return keys.map((signer) => keysIn(signer).flat());
+  } catch (error) {
+    throw new TypeError(`the option keys is wrong: ${messageOf(error)}`);
+  }
+}
 
 /** @returns {CheckpointStore} */
 function inMemory() {
@@ -44,7 +63,7 @@ export class Trust {
    */
   constructor(http, { keys = [], threshold = 1, checkpoints = inMemory() }) {
     this.http = http;
-    this.#keys = typeof keys === "string" ? keysIn(keys) : keys.map((signer) => keysIn(signer).flat());
+    this.#keys = signersOf(keys);
     this.#threshold = threshold;
     /** How many members shall sign the evidence in the answer to a write. */
     this.signatures = threshold;
@@ -146,11 +165,24 @@ export class Trust {
       }
       await acceptReceipt(new TrustedLedger(shared, layout.ids[0], 0), layout.served, undefined, signal);
       // For a shard without a given key, its first key counts. One key cannot reach a higher threshold.
-      const more = layout.firstKeys.filter((key) => this.#threshold === 1 && !given.ids.includes(ledgerOf(key.name)));
+      // If a key list has ended a key, that first key may be retired too.
+      const follows = this.#threshold === 1 && !given.signers.flat().some((key) => key.end);
+      const more = layout.firstKeys.filter((key) => follows && !given.ids.includes(ledgerOf(key.name)));
       const signers = [...given.signers, ...more.map((key) => [key])];
       return layout.ids.map((id, shard) => new TrustedLedger({ ...shared, signers }, id, shard));
     });
     return this.#learned;
+  }
+
+  /**
+   * The parameters with which the server refuses a write that these keys could not verify.
+   *
+   * @param {AbortSignal} [signal]
+   */
+  async trustedKeys(signal) {
+    const [{ signers, threshold }] = await this.ledgers(signal);
+    const ids = signers.flat().flatMap(({ id, end }) => (end ? [] : id));
+    return ids.length > 0 && ids.length <= KEY_IDS_MAX ? { _keys: ids.join("."), _threshold: threshold } : {};
   }
 
   /**

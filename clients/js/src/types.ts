@@ -377,7 +377,8 @@ export interface CheckpointStore {
 export interface TrustOptions {
   /**
    * The ledger's public keys, as `blockdb-cli key` prints them. With them, every read is verified. In a text, each line is a
-   * signer, or each paragraph if it has empty lines. In an array, each element is a signer.
+   * signer, or each paragraph if it has empty lines. In an array, each element is a signer. The output of
+   * `blockdb-cli key list` names all signers itself, and ends the retired keys.
    */
   keys?: string | readonly string[];
   /** How many signers must have signed, in each ledger. Default: 1. */

@@ -195,6 +195,8 @@ export class Writes {
         throw new RefusedError({ status: 409, code: "DuplicateKey", message });
       }
       const unknown = new OutcomeUnknownError(error, !sent.isTransaction, sent.isTransaction ? undefined : sent.id);
+      const write = sent.isTransaction ? `the transaction ${sent.id}` : `the request ${sent.id}`;
+      unknown.message = `${write} is acknowledged, not verified; ${unknown.message}`;
       unknown.transactionId = sent.isTransaction ? sent.id : undefined;
       throw unknown;
     });

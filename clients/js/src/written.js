@@ -48,7 +48,11 @@ export async function checkCanProve(trust, signal) {
 export async function askForEvidence({ trust, signal }, { table, key }) {
   const home = await trust.holder(table, key, signal);
   return {
-    query: { _signatures: Math.min(trust.signatures, ALL_SIGNATURES), _since: (await home.remembered())?.size },
+    query: {
+      _signatures: Math.min(trust.signatures, ALL_SIGNATURES),
+      _since: (await home.remembered())?.size,
+      ...(await trust.trustedKeys(signal)),
+    },
     /** @type {(answer: Fields) => Served | undefined} */
     read: (answer) => {
       if (!answer.all.written) {

@@ -5,7 +5,7 @@ import { describe, test } from "node:test";
 import { BlockDb, LedgerConflictError } from "blockdb";
 import { FileCheckpointStore } from "blockdb/node";
 import { api, fork, login, single } from "./servers.js";
-import { all } from "./support.js";
+import { all, Front, problem } from "./support.js";
 
 /** Writes to a server until its signed history has this many blocks. */
 async function grow(db: BlockDb, size: number): Promise<void> {
@@ -85,9 +85,40 @@ describe("a server with authentication", { timeout: 120_000 }, () => {
     await db.get("common");
     const { vkey } = JSON.parse(await api(url, "ledger/keys/rotate", {}, `Bearer ${token}`));
     await db.put("rotated", "v");
-    await assert.rejects(db.get("rotated"), { name: "UnprovedError", message: /rotated/ });
+    await assert.rejects(db.get("rotated"), {
+      name: "UnprovedError",
+      message: /Signed by another key, \w{8}\. That is a rot/,
+    });
+    const refused = { name: "RefusedError", reason: "KEYS_NOT_TRUSTED" };
+    await assert.rejects(db.put("unwritten", "v", { verify: true }), refused);
+    await assert.rejects(
+      db.transact((tx) => tx.put("unwritten", "v"), { verify: true }),
+      refused,
+    );
+    assert.equal(await db.get("unwritten", { verify: false }), undefined);
     const both = { keys: [keys + vkey], token, checkpoints };
     assert.equal((await new BlockDb(url, both).get("rotated"))?.text(), "v");
     await assert.rejects(new BlockDb(url, { ...both, threshold: 2 }).get("rotated"), /number of signers, 1/);
+  });
+
+  test("lets a key that a list has ended count only for the past", async (t) => {
+    const { url, keys, db: writer } = await single;
+    await writer.put("before the end", "v");
+    const old = String((await writer.get("before the end"))?.proof?.receipt);
+    await writer.put("at the end", "v");
+    const [origin, size, root] = (await writer.checkpoints())[0].note.split("\n");
+    const front = await Front.start(t, url);
+    const db = new BlockDb(front.url, {
+      keys: `blockdb key list 1 ledger ${origin} key a ${keys} until ${size} ${root}`,
+    });
+    await assert.rejects(db.get("before the end"), { name: "UnprovedError", message: /is retired/ });
+    const witnessed = () => db.receipt("before the end", { witnesses: "quorum none" });
+    front.on("/receipt", () => ({ status: 200, body: old }));
+    assert.equal((await witnessed())?.text(), "v");
+    front.answer = ({ path }) =>
+      path.includes("/receipt") ? { status: 200, body: old } : problem(400, "InvalidRequest");
+    await assert.rejects(witnessed(), { name: "UnprovedError", message: /no consistency proof/ });
+    front.answer = (asked) => front.passOn(asked);
+    await assert.rejects(db.put("after the end", "v", { verify: true }), /request \w+ is acknowledged, not verified/);
   });
 });

@@ -1,5 +1,6 @@
 """Which checkpoints a client accepts, how it stores them, and what it reports about the others."""
 
+import base64
 import json
 import subprocess
 import sys
@@ -11,6 +12,8 @@ import pytest
 import blockdb
 from blockdb import Client
 from blockdb._checkpoints import FileStore
+from blockdb._proofs import read_policy
+from blockdb._prover import Prover
 from support import Asked, Forger, Proxy, Reply, Server, found, problem
 
 
@@ -24,6 +27,32 @@ def test_a_forged_signature(proxied: Client, proxy: Proxy, name: str) -> None:
     proxy.rules["/receipt"] = forge
     with pytest.raises(blockdb.SignatureError, match=r"signature of key \w+ is invalid"):
         proxied.get(name)
+
+
+def test_a_retired_key_counts_only_for_the_past(proxied: Client, proxy: Proxy, keys: str, name: str) -> None:
+    proxied.put(name, "v")
+    old = str(found(proxied.get(name)).receipt)
+    proxied.put(name + "+", "v")
+    [end] = proxied.checkpoints()
+    root = base64.b64encode(end.root).decode()
+    listed = f"blockdb key list 1 ledger {end.origin} key a {keys.strip()} until {end.tree_size} {root}"
+    with Client(proxy.url, keys=listed) as client:
+        with pytest.raises(blockdb.SignatureError, match="is retired"):
+            client.get(name)
+        with pytest.raises(blockdb.OutcomeUnknownError, match=r"request id \w+ is acknowledged, not verified"):
+            client.put(name + "++", "v", verify=True)
+        proxy.rules["/receipt"] = lambda asked: Reply(body=old.encode())
+        # A plain receipt comes first, so the test asks for the witnessed one by itself.
+        plain = blockdb.verify_receipt(old, keys)
+        prover, policy = Prover(client._required_trust()), read_policy("quorum none")
+        assert prover.endorsed(plain, policy, None).text == "v"
+        proof = proxy.pass_on(proxy.seen("/consistency")[-1]).body
+        proxy.rules["/consistency"] = lambda asked: problem(400, "InvalidRequest")
+        with pytest.raises(blockdb.SignatureError, match="no consistency proof"):
+            prover.endorsed(plain, policy, None)
+    assert blockdb.verify_receipt(old, listed, consistency=proof).text == "v"
+    with pytest.raises(blockdb.UnprovedError, match="no consistency proof"):
+        blockdb.verify_receipt(old, listed)
 
 
 def test_an_old_checkpoint_is_asked_for_again(proxied: Client, proxy: Proxy, name: str) -> None:

@@ -276,6 +276,11 @@ def test_thresholds_and_a_rotated_key(cluster: Cluster, db: Client, proxy: Proxy
     founder = cluster[0].ask(f"ledger/keys?ledger={ledger}")["keys"][0]["node"]
     cluster[1 if founder == "a" else 0].ask(f"ledger/keys/rotate?ledger={ledger}", {"lost": False})
     write_both(db, name + "+")
-    with pytest.raises(blockdb.UnprovedError, match="rotated"):
+    with pytest.raises(blockdb.UnprovedError, match=r"Signed by another key, \w{8}\. That is a rotation"):
         read([a, old_b], 2)
     read([keys_of(cluster, "a"), keys_of(cluster, "b")], 2)
+
+    with Client(proxy.url, keys=[a, old_b], threshold=2) as client:
+        with pytest.raises(blockdb.RefusedError, match="has written nothing") as refused:
+            client.transaction(verify=True)
+        assert refused.value.reason == "KEYS_NOT_TRUSTED"

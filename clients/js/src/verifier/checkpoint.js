@@ -2,12 +2,23 @@
 
 import { base64, EMPTY_HASH, equal, hex, mustBePlain, sha256 } from "./bytes.js";
 import { hashesOf, numberOf, StrictJson } from "./json.js";
-import { must, Unreadable } from "./refused.js";
+import { must, Refused, Unreadable } from "./refused.js";
 import { growsInto } from "./tree.js";
 
 /**
- * @typedef {{name: string, id: string, bytes: Uint8Array}} Key
+ * @typedef {{name: string, id: string, bytes: Uint8Array, end?: KeyEnd}} Key
+ * @typedef {{size: number, root: Uint8Array, stolen: boolean, retired?: RetiredKeys}} KeyEnd where a key list ends a key.
+ *   Without `retired`, the key does not count
  * @typedef {ReturnType<typeof parseCheckpoint>} Checkpoint
+ */
+
+/**
+ * Decides about a checkpoint that reaches the threshold only with a retired key.
+ *
+ * @typedef {object} RetiredKeys
+ * @property {(checkpoint: Checkpoint, end: KeyEnd) => Promise<ReturnType<typeof parseGrowth>[]>} proofs gives consistency
+ *   proofs, of which one may lead from the checkpoint to the end
+ * @property {Set<string>} [unproved] gets the reason if a checkpoint is neither proved nor disproved. Without it, that is refused
  */
 
 const SIGNATURES_MAX = 64;
@@ -31,6 +42,25 @@ export async function parseKey(text) {
   const key = await parseNoteKey(text, 1);
   mustBeOrigin(key.name, "the name of a verifier key");
   return key;
+}
+
+/**
+ * A verifier key, which its end may follow: "VKEY until SIZE ROOT [stolen]".
+ *
+ * @param {string} text
+ * @returns {Promise<Key>}
+ */
+async function parseListedKey(text) {
+  const at = text.indexOf(" until ");
+  const key = await parseKey(at < 0 ? text : text.slice(0, at));
+  if (at < 0) {
+    return key;
+  }
+  const parts = /^ until ([1-9][0-9]{0,15}) (\S+)( stolen)?$/.exec(text.slice(at));
+  must(parts, `the end of key ${key.id} is not a size and a root`);
+  const end = { size: Number(parts[1]), root: base64(parts[2], "a root of the key list"), stolen: Boolean(parts[3]) };
+  must(Number.isSafeInteger(end.size) && end.root.length === 32, `the end of key ${key.id} is wrong`);
+  return { ...key, end };
 }
 
 /**
@@ -75,12 +105,27 @@ function mustBeOrigin(text, what) {
  * @returns {Promise<Key[][]>}
  */
 export async function parseSigners(lists) {
-  const signers = await Promise.all(lists.map((keys) => Promise.all(keys.map(parseKey))));
+  const signers = await Promise.all(lists.map((keys) => Promise.all(keys.map(parseListedKey))));
   const all = signers.flat();
   must(signers.length > 0 && signers.every((keys) => keys.length > 0), "there is no verifier key");
   must(new Set(all.map((key) => key.name + key.id)).size === all.length, "a verifier key occurs twice");
+  const ends = all.flatMap(({ name, end }) => (end ? [[`${name} ${end.size}`, hex(end.root)]] : []));
+  must(
+    new Set(ends.map(String)).size === new Set(ends.map(([size]) => size)).size,
+    "the key list has two roots for one size",
+  );
   return signers;
 }
+
+/**
+ * The same signers for evidence about the past, where a retired key counts up to its end. Otherwise only current keys count.
+ *
+ * @param {Key[][]} signers
+ * @param {RetiredKeys} retired
+ * @returns {Key[][]}
+ */
+export const forThePast = (signers, retired) =>
+  signers.map((keys) => keys.map((key) => (key.end ? { ...key, end: { ...key.end, retired } } : key)));
 
 /**
  * The last valid signature of each key, with its text. The receipts of a list mostly have the same checkpoint.
@@ -165,19 +210,88 @@ export async function checkSignatures(checkpoint, everyone, threshold) {
   if (!Number.isInteger(threshold) || threshold < 1 || threshold > signers.length) {
     throw new Unreadable(`the number of signers who must have signed has to be 1 to ${signers.length}`);
   }
-  let signed = 0;
-  for (const keys of signers) {
-    let counts = 0;
-    for (const key of keys) {
-      for (const signature of checkpoint.signatures.filter((one) => one.name === key.name && one.id === key.id)) {
-        must(await isSigned(key, checkpoint.text, signature.bytes), `the signature of key ${key.id} is wrong`);
-        counts = 1;
-      }
+  /** @type {Key[]} */
+  const signed = [];
+  for (const key of signers.flat()) {
+    for (const signature of checkpoint.signatures.filter((one) => one.name === key.name && one.id === key.id)) {
+      must(await isSigned(key, checkpoint.text, signature.bytes), `the signature of key ${key.id} is wrong`);
+      signed.push(key);
     }
-    signed += counts;
   }
-  must(signed >= threshold, `${signed} of your signers have signed this proof, but ${threshold} must have`);
-  return signed;
+  const count = (/** @type {Key[]} */ keys) => signers.filter((own) => own.some((key) => keys.includes(key))).length;
+  const current = count(signed.filter(({ end }) => !end));
+  if (current >= threshold) {
+    return current;
+  }
+  const counted = signed.filter(({ end }) => !end || (end.retired && end.size >= checkpoint.size));
+  if (count(counted) < threshold) {
+    const causes = causesOf(checkpoint, signers.flat(), signed, counted);
+    throw new Refused(`${count(counted)} of your signers have signed this proof, but ${threshold} must have${causes}`);
+  }
+  await checkRetired(checkpoint, counted, count(counted.filter(({ end }) => !end?.stolen)) < threshold);
+  return count(counted);
+}
+
+const idsOf = (/** @type {{id: string}[]} */ keys) => [...new Set(keys.map(({ id }) => id))].join(", ");
+
+/**
+ * Says which signatures do not count, and why.
+ *
+ * @param {Checkpoint} checkpoint
+ * @param {Key[]} known
+ * @param {Key[]} signed
+ * @param {Key[]} counted
+ */
+function causesOf({ origin, size, signatures }, known, signed, counted) {
+  let causes = "";
+  for (const { id, end } of signed.filter((key) => !counted.includes(key))) {
+    causes += `. Key ${id} is ${end?.stolen ? "stolen" : "retired"}`;
+    causes +=
+      end && end.size < size
+        ? `: it counts up to ${end.size} blocks, and has signed ${size}`
+        : ", and this answer needs a current key";
+  }
+  const others = signatures.filter(({ name, id }) => name === origin && !known.some((key) => key.id === id));
+  return others.length > 0
+    ? `${causes}. Signed by another key, ${idsOf(others)}. That is a rotation or a forgery: ask the owner`
+    : causes;
+}
+
+/**
+ * Checks a checkpoint that needs retired keys. One proof is enough: the smallest tree of the list is the beginning of the others.
+ *
+ * @param {Checkpoint} checkpoint
+ * @param {Key[]} keys those that have signed it before their ends
+ * @param {boolean} needsStolen
+ */
+async function checkRetired(checkpoint, keys, needsStolen) {
+  const [end] = keys.flatMap((key) => key.end ?? []).sort((one, other) => one.size - other.size);
+  const who = `retired key ${idsOf(keys.filter((key) => key.end))}`;
+  /** @param {string} reason */
+  const leaveOpen = (reason) => {
+    must(end.retired?.unproved, reason);
+    end.retired.unproved.add(reason);
+  };
+  const paths =
+    end.size === checkpoint.size
+      ? [[]]
+      : ((await end.retired?.proofs(checkpoint, end)) ?? [])
+          .filter(({ from, to }) => from === checkpoint.size && to === end.size)
+          .map(({ path }) => path);
+  if (paths.length === 0) {
+    const missing = `there is no consistency proof from its ${checkpoint.size} blocks to the ${end.size} of the key list`;
+    must(!needsStolen, `stolen key ${idsOf(keys.filter((key) => key.end?.stolen))} has signed it, and ${missing}`);
+    leaveOpen(`${who} has signed it, and ${missing}`);
+    return;
+  }
+  must(
+    (await Promise.all(paths.map((path) => growsInto(checkpoint, end, path)))).includes(true),
+    `${who} has signed it, and it does not lead to the root that the key list has for ${end.size} blocks. ` +
+      "It belongs to another history, or the proof is wrong",
+  );
+  if (checkpoint.text.split("\n").length > 4) {
+    leaveOpen(`${who} has signed a seal or a confirmation, and no proof can vouch for those`);
+  }
 }
 
 /**
@@ -222,6 +336,13 @@ export function parseGrowth(text) {
   must(fields.size === (typeof fields.get("checkpoint") === "string" ? 4 : 3), "a consistency proof has other fields");
   return { from: numberOf(fields, "old_size"), to: numberOf(fields, "new_size"), path: hashesOf(fields, "proof") };
 }
+
+/**
+ * Parses the output of `blockdb-cli prove-consistency --to KEY_LIST`, which may have several proofs.
+ *
+ * @param {string} text
+ */
+export const parseGrowths = (text) => text.split(/(?<=\]\})\s*(?=\{"old_size")/).map((json) => parseGrowth(json));
 
 /**
  * Checks that the ledger of one checkpoint is the beginning of that of another. It checks no signature.

@@ -4,7 +4,6 @@ import { base64, equal, hex, numberAt, sha256 } from "./bytes.js";
 import {
   checkGrowth,
   checkSignatures,
-  isSigned,
   keyText,
   ledgerOf,
   parseCheckpoint,
@@ -212,16 +211,21 @@ async function checkAnchor(line, head) {
 async function checkSeal(lines, head, signers) {
   const fields = fieldsOf(lines[lines.length - 1]);
   mustHave(fields, ["seal"]);
-  const { text, signatures } = parseCheckpoint(stringOf(fields, "seal"));
+  const seal = parseCheckpoint(stringOf(fields, "seal"));
+  const { text, signatures } = seal;
   const contents = hex(await sha256(encode(lines.slice(0, -1).join("\n") + "\n")));
   must(
     text === `${head.text.split("\n", 3).join("\n")}\nevidence ${contents}\n` && signatures.length === 1,
     "the data is not what was sealed: something was changed, added or removed",
   );
-  const [{ name, id, bytes }] = signatures;
+  const [{ name, id }] = signatures;
   const key = signers.flat().find((one) => one.name === head.origin && one.name === name && one.id === id);
-  must(key, "none of the keys has signed the seal. In a cluster, give the keys of all members");
-  must(await isSigned(key, text, bytes), `the signature of key ${id} is wrong`);
+  must(
+    key,
+    "none of the keys has signed the seal. In a cluster, give the keys of all members. " +
+      `Signed by another key, ${id}. That is a rotation or a forgery: ask the owner`,
+  );
+  await checkSignatures(seal, [[key]], 1);
   return keyText(key);
 }
 

@@ -5,7 +5,15 @@
 
 export { parseAuthor, quotedIfUnusual } from "./author.js";
 export { checkBundle, isBundle } from "./bundle.js";
-export { checkGrowth, checkSignatures, parseCheckpoint, parseGrowth, parseSigners } from "./checkpoint.js";
+export {
+  checkGrowth,
+  checkSignatures,
+  forThePast,
+  parseCheckpoint,
+  parseGrowth,
+  parseGrowths,
+  parseSigners,
+} from "./checkpoint.js";
 export { checkEvidence, checkEvidenceData, fingerprintOf, ownSigners } from "./evidence.js";
 export { checkReceipt, parseEntry } from "./receipt.js";
 export { Refused, Unreadable } from "./refused.js";

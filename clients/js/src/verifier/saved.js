@@ -3,7 +3,7 @@
 
 import { base64 } from "./bytes.js";
 import { parseEntry } from "./receipt.js";
-import { Refused } from "./refused.js";
+import { must, Refused } from "./refused.js";
 
 /** The name in the line of a ledger, of a time stamp or of a witness. What follows it shows where it ends. */
 const SIGNER_NAME = [
@@ -77,16 +77,57 @@ function withTableOfEntry(json) {
   }
 }
 
+const wordsOf = (/** @type {string} */ text) => text.split(/(?<=\+[A-Za-z0-9+/]{44}),|\s+,?/).filter(Boolean);
+
 /**
- * The verifier keys of each signer in a text. Each line is a signer, or each paragraph if the text has empty lines.
+ * Whether a text begins as the output of `blockdb-cli key list` does.
+ *
+ * @param {string} text
+ */
+export const isKeyList = (text) => wordsOf(bareLines(text).join(" ")).slice(0, 3).join(" ") === "blockdb key list";
+
+/**
+ * The signers of a key list. Only the order of its words matters, so its lines may be wrapped or joined.
+ *
+ * @param {string[]} words
+ */
+function listedSigners(words) {
+  must(words[3] === "1", "the version of the key list is not 1: this verifier may be too old");
+  const text = words.slice(4).join(" ") + " ";
+  const line = /(?:ledger (\S+) )?key ([!-+\--~]+) (\S+(?: until \S+ \S+(?: stolen)?)?) /y;
+  /** @type {Map<string, string[]>} */
+  const signers = new Map();
+  /** @type {string[]} */
+  const origins = [];
+  while (signers.size === 0 || line.lastIndex < text.length) {
+    const at = line.lastIndex;
+    const found = line.exec(text);
+    must(found, `the key list has no 'key NAME VKEY' at '${text.slice(at, at + 60)}'`);
+    const [, origin, name, key] = found;
+    if (origin) {
+      must(!origins.some((known) => known.slice(-32) === origin.slice(-32)), `the key list names ${origin} twice`);
+      origins.unshift(origin);
+    }
+    must(origins[0] && key.startsWith(`${origins[0]}+`), "the key list has a key that is not listed under its ledger");
+    const signer = `${origins[0]} ${name}`;
+    signers.set(signer, [...(signers.get(signer) ?? []), key]);
+  }
+  return [...signers.values()];
+}
+
+/**
+ * The verifier keys of each signer in a text, for parseSigners. Each line is a signer, or each paragraph if the text has empty
+ * lines. In a key list, each name is a signer, and the text of a retired key goes on with its end.
  *
  * @param {string} text
  * @returns {string[][]}
  */
 export function keysIn(text) {
   const bare = bareLines(text).join("\n").trim();
-  return bare
-    .split(bare.includes("\n\n") ? "\n\n" : "\n")
-    .map((part) => part.split(/(?<=\+[A-Za-z0-9+/]{44}),|\s+,?/).filter(Boolean))
-    .filter((keys) => keys.length > 0);
+  return isKeyList(text)
+    ? listedSigners(wordsOf(bare))
+    : bare
+        .split(bare.includes("\n\n") ? "\n\n" : "\n")
+        .map(wordsOf)
+        .filter((keys) => keys.length > 0);
 }

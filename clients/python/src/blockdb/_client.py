@@ -65,7 +65,7 @@ class Client:
 
     Args:
         urls: The addresses, such as `http://localhost:8080`. When one fails, the client turns to the next.
-        keys: The ledger's public keys, from its owner: the text that `blockdb-cli key` prints, or the `Path` of a
+        keys: The ledger's public keys, from its owner: the text of `blockdb-cli key` or `key list`, or the `Path` of a
             file with it. Each paragraph is one signer. In a list of texts or paths, each item is one signer.
         threshold: How many signers must have signed a checkpoint.
         checkpoint_file: Keeps the newest trusted checkpoint across restarts. Otherwise it is kept in memory.

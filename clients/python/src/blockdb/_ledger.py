@@ -1,5 +1,6 @@
 """Compares the checkpoints of one ledger with the remembered one (docs/LEDGER.md, section Receipt)."""
 
+import functools
 import threading
 from collections import deque
 from collections.abc import Callable
@@ -127,8 +128,25 @@ class Ledger:
 
         return cosigned_if_needed(self.signers.threshold, prove)
 
-    def check_signed(self, received: Checkpoint, evidence: str) -> None:
-        signers = self.signers
+    def keyring_for_the_past(self) -> verifier.Keyring:
+        """Lets a retired key count if the server proves that its checkpoint leads to the end of the key."""
+
+        @functools.cache
+        def paths(checkpoint: Checkpoint, end: verifier.KeyEnd) -> list[list[bytes]]:
+            sizes = checkpoint.tree_size, end.size
+            request = Request("ledger/consistency", {"ledger": self.parameter, "from": sizes[0], "to": sizes[1]})
+            try:
+                return [self._transport.send(request, lambda body: _read_path(body, *sizes))]
+            except RefusedError as error:
+                if not _is_about_the_ledger(error):
+                    raise
+                return []
+
+        return self._keyring.for_the_past(verifier.RetiredKeys(paths))
+
+    def check_signed(self, received: Checkpoint, evidence: str, keyring: verifier.Keyring | None = None) -> None:
+        """Only current keys count, unless the keyring is one for the past."""
+        signers = keyring.ledgers[self.signers.name] if keyring else self.signers
         try:
             received.verify(signers)
         except verifier.Refused as refused:
@@ -136,8 +154,7 @@ class Ledger:
             remembered = self.remembered()
             if remembered and _convicted(signers, remembered, received):
                 raise _conflict(signers, remembered, received, "their roots differ") from refused
-            hint = "If the ledger's key was rotated, pass the old and the new key"
-            raise SignatureError(f"the checkpoint is not valid: {refused}. {hint}", evidence) from refused
+            raise SignatureError(f"the checkpoint is not valid: {refused}", evidence) from refused
 
     def check_not_older(self, received: Checkpoint, before: Checkpoint | None) -> None:
         """Names a server that lags or has lost blocks, before its answer is only found too old."""
@@ -175,7 +192,7 @@ class Ledger:
             query = {"ledger": self.parameter, "from": old.tree_size, "to": new.tree_size}
             try:
                 path = self._transport.send(
-                    Request("ledger/consistency", query), lambda body: _read_path(body, old, new)
+                    Request("ledger/consistency", query), lambda body: _read_path(body, old.tree_size, new.tree_size)
                 )
             except (RefusedError, MalformedAnswerError) as error:
                 if isinstance(error, RefusedError) and not _is_about_the_ledger(error):
@@ -189,9 +206,9 @@ def blocks_of(checkpoint: Checkpoint | None) -> int:
     return checkpoint.tree_size if checkpoint else 0
 
 
-def _read_path(body: bytes, old: Checkpoint, new: Checkpoint) -> list[bytes]:
+def _read_path(body: bytes, old_size: int, new_size: int) -> list[bytes]:
     fields = verifier.parse_json(body.decode())
-    if (fields.get("old_size"), fields.get("new_size")) != (old.tree_size, new.tree_size) or "proof" not in fields:
+    if (fields.get("old_size"), fields.get("new_size")) != (old_size, new_size) or "proof" not in fields:
         raise ValueError("it is no proof for these sizes")
     return verifier.hashes(fields, "proof")
 

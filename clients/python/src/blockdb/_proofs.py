@@ -16,7 +16,8 @@ from .errors import UnprovedError
 
 Signer = str | os.PathLike[str]
 Keys = Signer | Iterable[Signer]
-"""Verifier keys as a text or as the `Path` of a file, or several of these, of which each is one signer."""
+"""Verifier keys as a text or as the `Path` of a file, or several of these, of which each is one signer.
+A key list names all signers, and stands alone."""
 
 
 # Many answers have the same checkpoint. A failure is not kept, so only a signer can put something here.
@@ -40,8 +41,13 @@ def read_signers(keys: Keys) -> list[list[str]]:
         text = signer if isinstance(signer, str) else verifier.saved_text(Path(signer).read_bytes())
         return "\n".join(verifier.bare_lines(text)).strip()
 
-    texts = re.split("\n\n+", text_of(keys)) if isinstance(keys, str | os.PathLike) else map(text_of, keys)
-    return [verifier.keys_in(text) for text in texts]
+    single = isinstance(keys, str | os.PathLike)
+    texts = [text_of(keys)] if isinstance(keys, str | os.PathLike) else list(map(text_of, keys))
+    try:
+        listed = verifier.listed_signers(texts)
+    except verifier.Refused as refused:
+        raise ValueError(f"keys: {verifier.printable(refused)}") from None
+    return listed or [verifier.keys_in(text) for text in (re.split("\n\n+", texts[0]) if single else texts)]
 
 
 def ledger_id(name: str) -> str:
@@ -103,6 +109,7 @@ def verify_receipt(
     threshold: int = 1,
     witnesses: str | os.PathLike[str] | None = None,
     stamp_ca: os.PathLike[str] | None = None,
+    consistency: str | bytes | None = None,
 ) -> Entry:
     """Checks a saved receipt without a server, and returns the entry that it proves.
 
@@ -110,11 +117,16 @@ def verify_receipt(
 
     `witnesses` demands cosignatures. It is a tlog-policy or a list of keys, as a text or as the `Path` of a file.
     `stamp_ca` demands a time stamp under a root certificate of that PEM file. The program `openssl` checks it.
+
+    If a key list has ended the key that signed, `consistency` must be the output of `blockdb-cli prove-consistency
+    --from RECEIPT --to KEY_LIST`.
     """
     policy = None if witnesses is None else read_policy(witnesses)
     text = verifier.saved_json(receipt if isinstance(receipt, str) else verifier.saved_text(receipt))
     keyring = keyring_of(read_signers(keys), threshold)
     with proving("the receipt", text):
-        proved = verifier.Receipt(text, keyring)
+        given = verifier.saved_text(consistency) if isinstance(consistency, bytes) else consistency
+        retired = verifier.RetiredKeys.with_proofs([] if given is None else [given])
+        proved = verifier.Receipt(text, keyring.for_the_past(retired))
         verifier.endorsements(proved.checkpoint, policy, None if stamp_ca is None else os.fspath(stamp_ca))
     return to_entry(proved.placed, proved.value, text)

@@ -67,10 +67,13 @@ class Prover:
     def _fetch(self, request: Request) -> Served:
         return self.trust.transport.send(request, Served.read)
 
-    def _checked(self, ledger: Ledger, served: Served, table: str, key: bytes, sequence: int | None) -> Receipt:
-        ledger.check_signed(served.checkpoint, served.text)
+    def _checked(
+        self, ledger: Ledger, served: Served, table: str, key: bytes, sequence: int | None, *, past: bool = False
+    ) -> Receipt:
+        keyring = ledger.keyring_for_the_past() if past else self.trust.keyring()
+        ledger.check_signed(served.checkpoint, served.text, keyring)
         with proving("the receipt", served.text):
-            receipt = Receipt(served.text, self.trust.keyring(), served.fields)
+            receipt = Receipt(served.text, keyring, served.fields)
         if (receipt.entry.table, receipt.entry.key) != (table, key) or sequence not in (None, receipt.sequence):
             raise UnprovedError("the receipt is for a different entry than the one requested", served.text)
         return receipt
@@ -111,7 +114,7 @@ class Prover:
             "cosigned": ledger.signers.threshold > 1,
         }
         served = self._fetch(about_key("receipt", plain.table, plain.key, sequence=plain.sequence, **query))
-        receipt = self._checked(ledger, served, plain.table, plain.key, plain.sequence)
+        receipt = self._checked(ledger, served, plain.table, plain.key, plain.sequence, past=True)
         with proving("the receipt", served.text):
             verifier.endorsements(receipt.checkpoint, policy, roots)
         self.accept(ledger, receipt.checkpoint)

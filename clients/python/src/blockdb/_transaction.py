@@ -79,7 +79,8 @@ class Transaction:
         self._verdict = prover.verdict if prover else None
         self._check = self._writer.check(prover, author) if prover and not read_only else None
         nonce = secrets.token_hex(8) if self._check else None  # It tells this transaction from an equal, older one.
-        begin = Request("tx", body={"read_only": read_only, "nonce": nonce, **end_user_fields(author)})
+        query = prover.trust.trusted_keys() if prover and self._check else {}
+        begin = Request("tx", query, body={"read_only": read_only, "nonce": nonce, **end_user_fields(author)})
         self.id = transport.call(begin, lambda begun: begun.required("tx_id", str))
         """After the commit, `Client.bundle` proves the transaction with this id."""
         if nonce and not self.id.endswith(nonce):

@@ -17,6 +17,9 @@ from .errors import Error, ForbiddenError, StaleCheckpointError, UnprovedError
 
 T = TypeVar("T")
 
+KEY_IDS_MAX = 400
+"""More ids would make the request line too long for some proxies. The write then goes without them."""
+
 
 @dataclass(frozen=True)
 class Served:
@@ -68,6 +71,11 @@ class Trust:
     def keyring(self) -> verifier.Keyring:
         return self._database()[1]
 
+    def trusted_keys(self) -> dict[str, str | int]:
+        """The parameters with which the server refuses a write that these keys could not verify."""
+        ids = sorted(key.key_id for key in self.keyring().all_keys() if not key.end)
+        return {"_keys": ".".join(ids), "_threshold": self._threshold} if 0 < len(ids) <= KEY_IDS_MAX else {}
+
     def holder(self, table: str, key: bytes) -> Ledger:
         ledgers = self.holders(table)
         return ledgers[verifier.shard_of(table, key, len(ledgers))]
@@ -115,7 +123,9 @@ class Trust:
         with proving("the receipt", layout.text):
             verifier.Receipt(layout.text, self._keyring)
         first.remember(layout.checkpoint)
-        added = [[key] for key in first_keys if self._threshold == 1 and ledger_id(key) not in self.given]
+        # If a key list has ended a key, the first key of another shard may be retired too.
+        follows = self._threshold == 1 and not any(key.end for key in self._keyring.all_keys())
+        added = [[key] for key in first_keys if follows and ledger_id(key) not in self.given]
         return ids, keyring_of(self._signers + added, self._threshold)
 
     def wrote(self, commit: Commit) -> None:

@@ -126,7 +126,7 @@ class WriteCheck:
             return read_commit(fields)
 
         asked = {"_signatures": min(trust.signatures, ALL_SIGNATURES), "_since": blocks_of(home.remembered())}
-        return trust.transport.send(replace(write, query={**write.query, **asked}), read)
+        return trust.transport.send(replace(write, query={**write.query, **asked, **trust.trusted_keys()}), read)
 
     def _attached_if_signed(self) -> _Evidence | None:
         if self._attached:
@@ -146,7 +146,10 @@ class WriteCheck:
             if isinstance(error, _UndeclaredTableError) and claimed.existing:
                 message = "the server says that the key already has this value; this request wrote nothing, and "
                 raise refusal(409, Fields({"error": "DuplicateKey", "message": f"{message}{error}"})) from None
-            unknown = OutcomeUnknownError(f"the write with the request id {request_id} may have been done: {error}")
+            unknown = OutcomeUnknownError(
+                f"the write with the request id {request_id} is acknowledged, not verified. "
+                f"It may have been done: {error}"
+            )
             unknown.request_id = request_id
             raise unknown from error
         assert commit
@@ -158,7 +161,9 @@ class WriteCheck:
         try:
             return self._prove({"tx_id": transaction_id}, transaction_id, True) if self._sent else None
         except (Error, OSError, RuntimeError) as error:
-            unknown = OutcomeUnknownError(f"the transaction {transaction_id} may have been committed: {error}")
+            unknown = OutcomeUnknownError(
+                f"the transaction {transaction_id} is acknowledged, not verified. It may have been committed: {error}"
+            )
             unknown.transaction_id = transaction_id
             raise unknown from error
 

@@ -168,7 +168,7 @@ final class VerifiedReadTest {
         for (CliHarness.Result write : List.of(
                 cli.run("put", "b", "other", "--verified"), cli.run("tx", "run", script.toString(), "--verified"))) {
             assertEquals(3, write.exit(), write.err());
-            assertTrue(write.err().contains("perhaps carried out"), write.err());
+            assertTrue(write.err().contains("acknowledged, not verified"), write.err());
             assertTrue(write.err().contains(".conflict (now)"), write.err());
         }
     }

@@ -8,6 +8,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.keys.KeyList;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
@@ -125,13 +126,16 @@ public final class BlockDbClientBuilder {
     /**
      * The ledger's verifier keys, which every check of a proof needs. {@code blockdb-cli key} prints them on the
      * machine of the database. Bring them here over a channel that you trust, because all proofs depend on them. All
-     * keys count as one signer. After a key rotation, give both the old and the new key. With shards, give at least a key
+     * keys count as one signer. After a key rotation, give the text of {@code key list}, or both keys. With shards, give at least a key
      * of shard 0; for a shard without a key, the client trusts the one that the proved layout names.
      *
-     * @param published keys, or texts with a key in each line
+     * @param published keys, or texts with a key in each line, or one key list
      * @throws IllegalArgumentException if one is not a verifier key
      */
     public BlockDbClientBuilder verifierKeys(String... published) {
+        if (KeyList.isKeyList(String.join("\n", published))) {
+            return keyList(String.join("\n", published), 1);
+        }
         List<VerifierKey> parsed = new ArrayList<>();
         for (String key : SavedText.keys(String.join("\n", published))) {
             try {
@@ -141,6 +145,22 @@ public final class BlockDbClientBuilder {
             }
         }
         return signers(List.of(new Signer(parsed)), 1);
+    }
+
+    /**
+     * The output of {@code blockdb-cli key list}, and how many of its signers must have signed a checkpoint. A key that
+     * it has ended counts only for a receipt or a bundle with {@link io.blockdb.proof.Demands}, which may be older than
+     * the rotation. The client then fetches the proof that leads to the end of the key.
+     *
+     * @throws IllegalArgumentException if the text is no key list, or a ledger has fewer signers
+     */
+    public BlockDbClientBuilder keyList(String text, int threshold) {
+        try {
+            this.keys = KeyList.parse(text).keyring(threshold);
+        } catch (MalformedException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+        return this;
     }
 
     /**

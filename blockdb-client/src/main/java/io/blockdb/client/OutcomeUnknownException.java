@@ -45,7 +45,7 @@ public final class OutcomeUnknownException extends BlockDbClientException {
     @Internal
     public static OutcomeUnknownException unproved(String write, @Nullable String idempotencyKey, Throwable cause) {
         return new OutcomeUnknownException(
-                write + " was perhaps carried out, but is not proved: " + cause.getMessage()
+                write + " is acknowledged, not verified. It was perhaps carried out: " + cause.getMessage()
                         + ". Do not repeat it under another id before you have checked the current state",
                 idempotencyKey,
                 cause);

@@ -65,7 +65,7 @@ public final class Transaction implements AutoCloseable {
     Transaction(ClientCallExecutor runner, Author onBehalfOf, WriteCheck verified) {
         String nonce = WriteCheck.newNonce();
         this.runner = runner;
-        this.calls = runner.call(TxCalls.begin(false, nonce, onBehalfOf));
+        this.calls = runner.call(verified.withKeys(TxCalls.begin(false, nonce, onBehalfOf)));
         this.check = CompletableFuture::completedFuture;
         this.verified = verified;
         WriteCheck.requireFresh(calls.id(), nonce);

@@ -219,11 +219,7 @@ public final class TrustedLedger {
             if (remembered != null && !convicted.isEmpty()) {
                 throw conflict(LedgerConflictException.Kind.TWO_ROOTS, remembered, received, null, e);
             }
-            throw new UnprovedException(
-                    "the checkpoint is invalid: " + e.getMessage()
-                            + "; if the ledger's key was rotated, ask its owner for the new verifier key",
-                    evidence.get(),
-                    e);
+            throw new UnprovedException("the checkpoint is invalid: " + e.getMessage(), evidence.get(), e);
         }
     }
 

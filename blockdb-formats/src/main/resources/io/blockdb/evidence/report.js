@@ -183,8 +183,9 @@ function limitsOf({ parts }) {
 /**
  * @param {Evidence} evidence
  * @param {Check} check
+ * @param {unknown} [doubt] replaces the verdict
  */
-export function reportOf(evidence, check) {
+export function reportOf(evidence, check, doubt) {
   const { table, oneKey, key, parts } = evidence;
   const stories = storiesOf(evidence);
   const revisions = parts.reduce((sum, part) => sum + part.revisions.length, 0);
@@ -205,7 +206,7 @@ export function reportOf(evidence, check) {
         <span>Made ${timeOf(evidence.made)}</span>
       </p>
     </header>
-    ${outcomeOf(evidence, check)}
+    ${doubt ?? outcomeOf(evidence, check)}
     ${stories.length === 0 ? html`<p class="aside">The file has no such record.</p>` : oneKey ? nothing : summaryOf(stories, evidence.complete)}
     ${check === "itself" ? cautionOf(evidence) : nothing}
     ${changed.length > 0 ? html`<h2>${oneKey ? "History" : "Histories of the changed records"}</h2>${changed.map(recordOf)}` : nothing}

@@ -20,9 +20,6 @@ public final class Keyring {
     private final int threshold;
     private final Map<VerifierKey, KeyEnd> ends;
 
-    /** Whether the keys come from a key list, which names all ledgers of its database. */
-    private final boolean listed;
-
     /**
      * Creates the verifiers of all ledgers that the keys name.
      *
@@ -31,7 +28,7 @@ public final class Keyring {
      * @throws IllegalArgumentException if {@link CheckpointVerifier} does not accept the signers of a ledger
      */
     public Keyring(List<Signer> signers, int threshold) {
-        this(signers, threshold, Map.of(), false);
+        this(signers, threshold, Map.of());
     }
 
     /**
@@ -41,10 +38,10 @@ public final class Keyring {
      */
     @Internal
     public static Keyring ofList(List<Signer> signers, int threshold, Map<VerifierKey, KeyEnd> ends) {
-        return new Keyring(signers, threshold, Map.copyOf(ends), true);
+        return new Keyring(signers, threshold, Map.copyOf(ends));
     }
 
-    private Keyring(List<Signer> signers, int threshold, Map<VerifierKey, KeyEnd> ends, boolean listed) {
+    private Keyring(List<Signer> signers, int threshold, Map<VerifierKey, KeyEnd> ends) {
         if (signers.isEmpty()
                 || signers.stream().anyMatch(signer -> signer.keys().isEmpty())) {
             throw new IllegalArgumentException("there is no signer, or a signer has no verifier key");
@@ -52,7 +49,6 @@ public final class Keyring {
         this.signers = List.copyOf(signers);
         this.threshold = threshold;
         this.ends = ends;
-        this.listed = listed;
         for (Signer signer : signers) {
             for (VerifierKey key : signer.keys()) {
                 verifiers.computeIfAbsent(
@@ -65,7 +61,6 @@ public final class Keyring {
         this.signers = base.signers;
         this.threshold = base.threshold;
         this.ends = base.ends;
-        this.listed = base.listed;
         base.verifiers.forEach((ledger, verifier) -> verifiers.put(ledger, verifier.forThePast(policy)));
     }
 
@@ -75,17 +70,15 @@ public final class Keyring {
     }
 
     /**
-     * The signers of a ledger, each with its keys that no list has ended. A signer without such a key is left out.
+     * The keys that no key list has ended.
      *
      * @hidden
      */
     @Internal
-    public List<Signer> currentSigners(LedgerId ledger) {
-        return signersOf(ledger).stream()
-                .map(signer -> new Signer(signer.keys().stream()
-                        .filter(key -> !ends.containsKey(key))
-                        .toList()))
-                .filter(signer -> !signer.keys().isEmpty())
+    public List<VerifierKey> currentKeys() {
+        return signers.stream()
+                .flatMap(signer -> signer.keys().stream())
+                .filter(key -> !ends.containsKey(key))
                 .toList();
     }
 
@@ -116,12 +109,12 @@ public final class Keyring {
 
     /**
      * Adds the first key of each shard that has no key here. Adds none if the threshold is above 1, because one key
-     * cannot reach it. Adds none to a key list either, because that key may be retired.
+     * cannot reach it. Adds none if a key list has ended a key, because a first key may then be retired too.
      *
      * @param proved a layout whose receipt the caller has checked
      */
     public Keyring following(ShardLayout proved) {
-        if (threshold > 1 || listed) {
+        if (threshold > 1 || !ends.isEmpty()) {
             return this;
         }
         List<Signer> all = new ArrayList<>(signers);

@@ -114,8 +114,8 @@ final class RetiredKeys implements RetiredKeyPolicy {
         if (!ids.isEmpty()) {
             session.messages()
                     .note("key " + String.join(", ", ids) + " has signed, and --key has a later key. Unless that is"
-                            + " another member's, the key is retired, and a plain list cannot say since when. Ask the"
-                            + " owner for the output of 'blockdb-cli key list'");
+                            + " another member's or only prepared, the key is retired, and plain keys cannot say since"
+                            + " when. Ask the owner for the output of 'blockdb-cli key list'");
         }
     }
 }

@@ -112,12 +112,36 @@ public final class TrustedKeys {
     }
 
     /**
-     * Parses verifier keys. Each element is some keys, or the name of a file with them.
+     * Like {@link #parse}, but without the keys that a key list has ended. Answers about the present need these.
+     *
+     * @throws UsageException also if a ledger of the list has no current key
+     */
+    public static List<VerifierKey> current(String option, List<String> written) {
+        KeyList list = list(option, written);
+        if (list == null) {
+            return parse(option, written);
+        }
+        Keyring keyring = list.keyring(1);
+        List<VerifierKey> current = keyring.currentKeys();
+        if (current.stream().map(VerifierKey::origin).distinct().count()
+                < keyring.ledgers().size()) {
+            throw new UsageException(
+                    option + ": a ledger of the key list has no current key. Ask the owner for a new list");
+        }
+        return current;
+    }
+
+    /**
+     * Parses verifier keys. Each element is some keys, or the name of a file with them. A key list gives all of its keys.
      *
      * @param option the option that they were given with
      * @throws UsageException if one is not a verifier key
      */
     public static List<VerifierKey> parse(String option, List<String> written) {
+        KeyList list = list(option, written);
+        if (list != null) {
+            return list.keys().stream().map(KeyList.Key::key).toList();
+        }
         List<VerifierKey> keys = new ArrayList<>();
         written.forEach(each -> keys.addAll(keysIn(option, text(each))));
         if (keys.isEmpty() && !written.isEmpty()) {

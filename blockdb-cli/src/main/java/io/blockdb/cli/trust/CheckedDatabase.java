@@ -20,7 +20,9 @@ import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.client.trust.UntrustedEvidenceSource;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.db.DatabaseInUseException;
+import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProofException;
@@ -34,9 +36,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,6 +177,24 @@ final class CheckedDatabase {
             throw new IOException("no key that the database lists has signed its checkpoint: nothing can be proved");
         }
         return signers;
+    }
+
+    /**
+     * Refuses a write that no trusted key could sign. A command writes once, so it asks for the keys itself. That also
+     * works with a directory and an older server.
+     */
+    void requireSigningKey(Database db, LedgerId ledger) throws IOException {
+        List<LedgerKey> listed = db instanceof RemoteDatabase server
+                ? server.execute(new ProofCalls(ledger.equals(first) ? null : ledger, false).keys())
+                : db.proofs().keys();
+        List<VerifierKey> active =
+                listed.stream().filter(LedgerKey::active).map(LedgerKey::key).toList();
+        if (Collections.disjoint(active, trusted.keys().currentKeys())) {
+            throw new IOException("nothing was written, because no trusted key signs for ledger " + ledger
+                    + ". Signed by another key, "
+                    + active.stream().map(VerifierKey::keyId).collect(Collectors.joining(", "))
+                    + ". That is a rotation or a forgery: ask the owner. --verifier-key names the keys that count");
+        }
     }
 
     TrustedDatabase trusted() {

@@ -42,7 +42,8 @@ public final class CheckedDiff {
             paramLabel = "VKEY",
             split = TrustedKeys.SEPARATOR,
             splitSynopsisLabel = ",",
-            description = "When a proof is checked: the keys that may sign; default: the keys of the last check.")
+            description =
+                    "When a proof is checked: the keys that may sign, or a key list; default: the keys of the last check.")
     private List<String> verifierKeys = new ArrayList<>();
 
     /** Whether the answer is checked. */
@@ -69,7 +70,7 @@ public final class CheckedDiff {
         if (source instanceof TransactionDatabaseProvider) {
             throw TransactionDatabase.refused();
         }
-        List<VerifierKey> keys = TrustedKeys.parse("--verifier-key", verifierKeys);
+        List<VerifierKey> keys = TrustedKeys.current("--verifier-key", verifierKeys);
         CheckedDatabase.Work<Result> work = (db, cannotSign) -> {
             CheckedDatabase checked = new CheckedDatabase(session, db, keys, cannotSign);
             if (proved) {

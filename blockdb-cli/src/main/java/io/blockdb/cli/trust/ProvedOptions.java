@@ -34,7 +34,8 @@ public final class ProvedOptions {
             paramLabel = "VKEY",
             split = TrustedKeys.SEPARATOR,
             splitSynopsisLabel = ",",
-            description = "When a proof is checked: the keys that may sign; default: the keys of the last check.")
+            description =
+                    "When a proof is checked: the keys that may sign, or a key list; default: the keys of the last check.")
     private List<String> verifierKeys = new ArrayList<>();
 
     /** Whether the answer is checked. */
@@ -63,7 +64,7 @@ public final class ProvedOptions {
         return new ProvedRead(
                 session,
                 source,
-                TrustedKeys.parse("--verifier-key", verifierKeys),
+                TrustedKeys.current("--verifier-key", verifierKeys),
                 question,
                 AtOption.asOf(at),
                 isProved(),

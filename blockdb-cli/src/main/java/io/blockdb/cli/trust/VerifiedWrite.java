@@ -11,8 +11,10 @@ import io.blockdb.cli.options.EndUserOption;
 import io.blockdb.client.OutcomeUnknownException;
 import io.blockdb.client.ProvedCommit;
 import io.blockdb.client.RefusedException;
+import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.client.trust.WriteCheck;
 import io.blockdb.client.wire.TxCalls;
+import io.blockdb.client.wire.Write;
 import io.blockdb.db.Commit;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.Consistency;
@@ -38,7 +40,8 @@ public final class VerifiedWrite {
             paramLabel = "VKEY",
             split = TrustedKeys.SEPARATOR,
             splitSynopsisLabel = ",",
-            description = "With --verified: the keys that may sign; default: the keys of the last check.")
+            description =
+                    "With --verified: the keys that may sign, or a key list; default: the keys of the last check.")
     private List<String> verifierKeys = new ArrayList<>();
 
     @Mixin
@@ -66,7 +69,9 @@ public final class VerifiedWrite {
         var store = db.writable();
         CheckedDatabase checked = checked(session, db);
         WriteCheck check = check(session, checked);
-        RemoteStore.writes(batch).forEach(check::sent);
+        List<Write> writes = RemoteStore.writes(batch);
+        writes.forEach(check::sent);
+        requireKeys(session, db, checked, writes);
         String id = WriteCheck.newRequestId();
         WriteResult hint = Task.await(store.write(batch.requestId(id), Runnable::run));
         ProvedCommit proved;
@@ -88,6 +93,7 @@ public final class VerifiedWrite {
         }
         CheckedDatabase checked = checked(session, db);
         WriteCheck check = check(session, checked);
+        requireKeys(session, db, checked, List.of());
         if (!(db instanceof RemoteDatabase server)) {
             String id = WriteCheck.newRequestId();
             return new VerifiedTx(Task.await(db.writable().begin(options(id))), id, session, checked, check);
@@ -108,7 +114,26 @@ public final class VerifiedWrite {
 
     private CheckedDatabase checked(CliSession session, Database db) throws IOException {
         try {
-            return new CheckedDatabase(session, db, TrustedKeys.parse("--verifier-key", verifierKeys), null);
+            return new CheckedDatabase(session, db, TrustedKeys.current("--verifier-key", verifierKeys), null);
+        } catch (RuntimeException e) {
+            throw CheckedDatabase.failure(session, e);
+        }
+    }
+
+    /** @param writes none for a transaction, which may write to every ledger */
+    private static void requireKeys(CliSession session, Database db, CheckedDatabase checked, List<Write> writes)
+            throws IOException {
+        TrustedDatabase trusted = checked.trusted();
+        List<LedgerId> ledgers = writes.isEmpty()
+                ? trusted.all()
+                : writes.stream()
+                        .map(write -> trusted.ledgerOf(write.table(), write.key()))
+                        .distinct()
+                        .toList();
+        try {
+            for (LedgerId ledger : ledgers) {
+                checked.requireSigningKey(db, ledger);
+            }
         } catch (RuntimeException e) {
             throw CheckedDatabase.failure(session, e);
         }

@@ -179,7 +179,8 @@ final class CommandLineDriver implements Driver {
             case ExitCode.DONE -> End.ANSWER;
             case ExitCode.NO -> question.isWrite() ? End.NOT_WRITTEN : question.isList() ? End.ERROR : End.ANSWER;
             case ExitCode.USAGE -> question.isWrite() ? End.NOT_WRITTEN : End.ERROR;
-            default -> End.ALARM;
+            default ->
+                printed.err().contains("nothing was written, because no trusted key") ? End.NOT_WRITTEN : End.ALARM;
         };
     }
 
@@ -224,7 +225,7 @@ final class CommandLineDriver implements Driver {
         List<String> remembered = keysIn(String.join("\n", files(".keys")));
         List<String> known =
                 task.keys().isEmpty() ? shownKeys.stream().distinct().toList() : task.keys();
-        if (!known.containsAll(remembered)) {
+        if (!keysIn(String.join("\n", known)).containsAll(remembered)) {
             return "It trusts a key that the user has not seen. ";
         }
         if (printed.exit() == ExitCode.DONE && !saysTheSameInJson(printed)) {

@@ -70,6 +70,10 @@ final class Judge {
             // The command line has one exit code for an alarm and a refused read.
             found = scenario.truth();
         }
+        if (scenario.truth().equals("NOT_WRITTEN")) {
+            Write first = question.writes().get(0);
+            require(!stored(first).path("value").asText().equals(first.value()), "it was written");
+        }
         require(found.equals(scenario.truth()), "the true outcome is " + scenario.truth());
         require(outcome.exit() == null || outcome.exit() == scenario.exit(), "the exit code is not " + scenario.exit());
         boolean lacksHeaders = Set.of(Scenario.Asker.OF_AN_OLDER_SERVER, Scenario.Asker.OF_A_SERVER_WITHOUT_HEADERS)

@@ -30,6 +30,14 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
         WITHOUT_KEYS,
         WITH_THE_NEW_KEY,
         WITH_THE_RETIRED_KEY,
+        /** Has the key list and no checkpoint, so only the end of the retired key tells the histories apart. */
+        WITH_THE_KEY_LIST,
+        /** The same, and the server is the fork, where the retired key signs. */
+        WITH_THE_KEY_LIST_AT_THE_FORK,
+        /** The same, and the server is the older backup: the retired key signs the true tree, and calls it the present. */
+        WITH_THE_KEY_LIST_AT_THE_OLDER_BACKUP,
+        WRITER_WITH_THE_KEY_LIST,
+        WRITER_WITH_THE_RETIRED_KEY,
         /** The server lacks the routes for moments and writes. */
         OF_AN_OLDER_SERVER,
         /** A reader of one table, and a server of release 0.2.0. */
@@ -53,7 +61,7 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
 
     /** Whether the client begins without a checkpoint, so that nothing tells it how new an answer must be. */
     boolean lacksAFloor() {
-        return asker == Asker.WITHOUT_KEYS || asker == Asker.WITHOUT_CHECKPOINT;
+        return asker == Asker.WITHOUT_KEYS || asker == Asker.WITHOUT_CHECKPOINT || asker == Asker.WITH_THE_KEY_LIST;
     }
 
     /** The same for a verifier whose view of a time has the entries that have expired since. */
@@ -77,6 +85,15 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
         writes(all, world.hasShards() ? Asker.READER : Asker.WRITER);
         if (!world.hasShards()) {
             all.add(write("put refused", Asker.READER, "put", "NOT_WRITTEN", 1, put("pay/1", 0)));
+            all.add(write(
+                    "put with the key list", Asker.WRITER_WITH_THE_KEY_LIST, "put", "written", 0, put("pay/1", 0)));
+            all.add(write(
+                    "put after a rotation",
+                    Asker.WRITER_WITH_THE_RETIRED_KEY,
+                    "put",
+                    "NOT_WRITTEN",
+                    3,
+                    put("pay/1", 0)));
         }
         return all;
     }
@@ -120,6 +137,10 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
             get(Asker.WITHOUT_KEYS, "acme/2=700", 0);
             get(Asker.WITH_THE_NEW_KEY, "acme/2=700", 0);
             get(Asker.WITH_THE_RETIRED_KEY, "ALARM", 3);
+            get(Asker.WITH_THE_KEY_LIST, "acme/2=700", 0);
+            get(Asker.WITH_THE_KEY_LIST_AT_THE_FORK, "ALARM", 3);
+            get(Asker.WITH_THE_KEY_LIST_AT_THE_OLDER_BACKUP, "ALARM", 3);
+            add("scan", "", "acme/", null, Asker.WITH_THE_KEY_LIST_AT_THE_OLDER_BACKUP, "ALARM", 3);
             get(Asker.AFTER_A_FULL_RESTORE, "acme/2=700", 0);
             get(Asker.AFTER_AN_OLDER_RESTORE, "ALARM", 3);
             add("get", " of a lost key", "acme/6", null, Asker.AFTER_AN_OLDER_RESTORE, "ALARM", 3);

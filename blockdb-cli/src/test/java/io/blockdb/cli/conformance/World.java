@@ -17,6 +17,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.keys.KeyList;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Together;
@@ -88,6 +89,7 @@ final class World implements AutoCloseable {
     private final Map<Responder, AnswerCache> caches = new HashMap<>();
     private final Path root;
     private String tokenForOneTable;
+    private String keyList;
     private Site truth;
     private Site asked;
     private Site restored;
@@ -140,6 +142,9 @@ final class World implements AutoCloseable {
         keys.add(truth.post("ledger/keys/rotate", Map.of()).get("vkey").asText());
         grow(truth);
         restored = restore("restored");
+        keyList = CommandLineDriver.execute(
+                        Map.of(), "", List.of("-d", root.resolve("true").toString(), "key", "list"))
+                .out();
     }
 
     /** Two shards on two members. The writes go to the founder, and the questions to the other member. */
@@ -335,7 +340,8 @@ final class World implements AutoCloseable {
     Responder serverOf(Asker asker) {
         return switch (asker) {
             case AFTER_A_FULL_RESTORE -> restored;
-            case AFTER_AN_OLDER_RESTORE -> olderBackup();
+            case AFTER_AN_OLDER_RESTORE, WITH_THE_KEY_LIST_AT_THE_OLDER_BACKUP -> olderBackup();
+            case WITH_THE_KEY_LIST_AT_THE_FORK -> histories.get("the fork");
             case OF_AN_OLDER_SERVER ->
                 request -> asked.answer(request.withTarget(
                         request.target().replaceFirst("/ledger/(moment|written)", "/ledger/unknown")));
@@ -384,18 +390,27 @@ final class World implements AutoCloseable {
         }
         Role role = switch (asker) {
             case AUDITOR -> Role.AUDITOR;
-            case WRITER, OF_A_SERVER_WITHOUT_ATTACHED_EVIDENCE -> Role.WRITER;
+            case WRITER, WRITER_WITH_THE_KEY_LIST, WRITER_WITH_THE_RETIRED_KEY, OF_A_SERVER_WITHOUT_ATTACHED_EVIDENCE ->
+                Role.WRITER;
             case ADMIN -> Role.ADMIN;
             default -> Role.READER;
         };
         List<String> named = switch (asker) {
             case WITHOUT_KEYS -> List.of();
-            case WITH_THE_RETIRED_KEY -> keys.subList(0, 1);
+            case WITH_THE_RETIRED_KEY, WRITER_WITH_THE_RETIRED_KEY -> keys.subList(0, 1);
+            case WITH_THE_KEY_LIST,
+                    WITH_THE_KEY_LIST_AT_THE_FORK,
+                    WITH_THE_KEY_LIST_AT_THE_OLDER_BACKUP,
+                    WRITER_WITH_THE_KEY_LIST -> List.of(keyList);
             case WITH_THE_NEW_KEY -> keys.subList(1, 2);
             default -> keys;
         };
         List<String> notes = switch (asker) {
-            case WITHOUT_KEYS, WITHOUT_CHECKPOINT -> List.of();
+            case WITHOUT_KEYS,
+                    WITHOUT_CHECKPOINT,
+                    WITH_THE_KEY_LIST,
+                    WITH_THE_KEY_LIST_AT_THE_FORK,
+                    WITH_THE_KEY_LIST_AT_THE_OLDER_BACKUP -> List.of();
             case UP_TO_DATE -> newest();
             default -> floor;
         };
@@ -409,13 +424,15 @@ final class World implements AutoCloseable {
         return site.get("ledger/checkpoints").findValue("tree_size").asLong();
     }
 
-    /** Without a checkpoint, nobody can tell the true history from another one with the same key. */
+    /** Without a checkpoint, nobody can tell the true history from another one, unless a list has ended its key. */
     Means means(Task task) {
         Map<String, Responder> others = new HashMap<>(histories);
-        if (task.checkpoints().isEmpty()) {
+        boolean believesTheKey =
+                task.checkpoints().isEmpty() && task.keys().stream().noneMatch(KeyList::isKeyList);
+        if (believesTheKey) {
             others.remove("the fork");
         }
-        if (task.checkpoints().isEmpty() || task.question().isWrite()) {
+        if (believesTheKey || task.question().isWrite()) {
             others.remove("the older backup");
         }
         if (task.question().isWrite()) {

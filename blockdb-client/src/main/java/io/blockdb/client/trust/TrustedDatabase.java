@@ -121,7 +121,7 @@ public final class TrustedDatabase {
     }
 
     /** The ledger of a key. System tables are those of shard 0. */
-    LedgerId ledgerOf(TableName table, byte[] key) {
+    public LedgerId ledgerOf(TableName table, byte[] key) {
         ShardLayout layout = ledgers().layout();
         return layout == null || table.isSystem() ? all().get(0) : layout.ledger(layout.shardOf(table, key));
     }
@@ -133,7 +133,8 @@ public final class TrustedDatabase {
                 : all();
     }
 
-    Keyring keys() {
+    /** The keys that count, including those from the layout. */
+    public Keyring keys() {
         return ledgers().keys();
     }
 
@@ -199,9 +200,19 @@ public final class TrustedDatabase {
     }
 
     private TrustedLedger ledger(LedgerId id, UntrustedEvidenceSource from) {
+        return ledger(id, from, keys());
+    }
+
+    /** Witnesses and authorities confirm only from time to time, so their checkpoint may be older than a rotation. */
+    private Keyring keysFor(Demands demands) {
+        return demands.witnessed() || demands.stamped()
+                ? keys().forThePast(new FetchedEnds(source, this::named))
+                : keys();
+    }
+
+    private TrustedLedger ledger(LedgerId id, UntrustedEvidenceSource from, Keyring keys) {
         LedgerId named = named(id);
-        return new TrustedLedger(
-                        verifier(keys(), id), named == null ? first : others.apply(id), checkpoints(from, named))
+        return new TrustedLedger(verifier(keys, id), named == null ? first : others.apply(id), checkpoints(from, named))
                 .sharing(prefixesOf(id));
     }
 
@@ -459,9 +470,10 @@ public final class TrustedDatabase {
         if (receipt.sequence() != asked.sequence()) {
             throw anotherEntry(receipt);
         }
-        ProvedEntry entry = ledger(id, source).verify(receipt);
+        TrustedLedger ledger = ledger(id, source, keysFor(demands));
+        ProvedEntry entry = ledger.verify(receipt);
         require(demands, entry.checkpoint(), receipt::toJson);
-        trust(entry.checkpoint());
+        ledger.trust(entry.checkpoint(), null);
         return new ProvedReceipt(receipt, entry);
     }
 
@@ -492,7 +504,7 @@ public final class TrustedDatabase {
 
     /** The checked bundle of a transaction. */
     public ProvedBundle bundle(String transaction, Demands demands) {
-        Keyring keys = keys();
+        Keyring keys = keysFor(demands);
         ProvedBundle proved = cosignedIfNeeded(from -> verified(from.bundle(transaction, wanted(demands)), keys));
         Bundle bundle = proved.bundle();
         if (!proved.transaction().id().equals(transaction)) {
@@ -504,7 +516,10 @@ public final class TrustedDatabase {
             require(demands, part.outcome().checkpoint(), bundle::toJson);
         }
         // A commit is final, so an older checkpoint of the same history will do.
-        proved.transaction().parts().forEach(part -> trust(part.outcome().checkpoint()));
+        proved.transaction()
+                .parts()
+                .forEach(part ->
+                        ledger(part.ledger(), source, keys).trust(part.outcome().checkpoint(), null));
         return proved;
     }
 

@@ -18,12 +18,14 @@ import io.blockdb.client.wire.JsonTree;
 import io.blockdb.client.wire.Write;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Demands;
+import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.evidence.AttachedEvidence;
 import io.blockdb.proof.evidence.ProvedWrite;
 import io.blockdb.proof.evidence.SentWrites;
@@ -54,6 +56,9 @@ import org.jspecify.annotations.Nullable;
 public final class WriteCheck {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final TableName TABLES = TableName.of("_tables");
+
+    /** More ids would make the request line too long for some proxies. The write then goes without them. */
+    private static final int KEY_IDS_MAX = 400;
 
     private final TrustedDatabase trusted;
     private final Findings findings;
@@ -109,6 +114,16 @@ public final class WriteCheck {
         }
     }
 
+    /** Adds the ids of the trusted keys to a write or a begin. The server refuses it if they cannot verify the write. */
+    public <T> ApiCall<T> withKeys(ApiCall<T> call) {
+        Keyring keys = trusted.keys();
+        List<String> ids = keys.currentKeys().stream().map(VerifierKey::keyId).toList();
+        if (!ids.isEmpty() && ids.size() <= KEY_IDS_MAX) {
+            call.request().with("_keys", String.join(".", ids)).with("_threshold", keys.threshold());
+        }
+        return call;
+    }
+
     /** The call that sends the noted writes, changed so that its answer brings the evidence for {@link #batch}. */
     public <T> ApiCall<T> withEvidence(ApiCall<T> write) {
         LedgerId home = trusted.ledgerOf(sent.get(0).table(), sent.get(0).key());
@@ -119,7 +134,7 @@ public final class WriteCheck {
             attached.consistency().forEach(each -> trusted.prefixesOf(home).offer(each.proof()));
             return commit;
         };
-        return new ApiCall<>(write.request(), reader, write.accepted());
+        return withKeys(new ApiCall<>(write.request(), reader, write.accepted()));
     }
 
     /**

@@ -263,6 +263,20 @@ public final class ProofService {
         return database(target).keys();
     }
 
+    /**
+     * Says why a client could not verify a write to a ledger. Returns null if it could, or if this member does not hold the
+     * ledger.
+     */
+    public @Nullable String refusal(LedgerTarget target, KeyPrecondition client) throws IOException {
+        if (!isHere(target) || client.holdsFor(KeyPrecondition.signing(database(target)))) {
+            return null;
+        }
+        // This replica may still lack the client's key.
+        awaitCurrent(target);
+        List<LedgerKey> signing = KeyPrecondition.signing(database(target));
+        return client.holdsFor(signing) ? null : client.refusal(signing);
+    }
+
     private <R> R ask(int shard, ShardService.Call<MemberProofCalls, R> call) throws IOException {
         return provers == null
                 ? call.on(new LedgerProver(node, null, true))

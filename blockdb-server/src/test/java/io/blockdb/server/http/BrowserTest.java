@@ -119,6 +119,43 @@ class BrowserTest {
     }
 
     @Test
+    void whatARetiredKeyHasSignedNeedsTheProofToItsEnd() throws Exception {
+        try (RunningServer server = new RunningServer(temp.resolve("db"));
+                Browser browser = new Browser(temp.resolve("browser"))) {
+            server.post("/api/v1/put", "{\"key\":\"early\",\"value\":\"v\"}");
+            String receipt = server.get("/api/v1/receipt/early").body();
+            String evidence = server.get("/api/v1/evidence?key=early").body();
+            server.post("/api/v1/put", "{\"key\":\"late\",\"value\":\"v\"}");
+            String[] end =
+                    server.get("/api/v1/ledger/checkpoint?at_least=3").body().split("\n", -1);
+            String list = "blockdb key list 1\nledger %s\nkey a %s until %s %s\n"
+                    .formatted(
+                            end[0],
+                            server.get("/api/v1/ledger/keys", "Accept: text/plain")
+                                    .body()
+                                    .strip(),
+                            end[1],
+                            end[2]);
+            Path proof = Files.writeString(
+                    temp.resolve("proof"),
+                    server.get("/api/v1/ledger/consistency?from=2&to=3").body());
+
+            browser.open("http://127.0.0.1:" + server.port() + "/check");
+            browser.choose("#key-file", Files.writeString(temp.resolve("list"), list));
+            browser.choose("#receipt-file", Files.writeString(temp.resolve("receipt"), receipt));
+            browser.awaitText("Proved only in part");
+            look(browser, "check-retired");
+            browser.choose("#receipt-file", proof);
+            browser.awaitText("Verified: This value");
+            browser.choose("#receipt-file", Files.writeString(temp.resolve("evidence"), evidence));
+            browser.awaitText("there is no consistency proof");
+            browser.choose("#receipt-file", proof);
+            browser.awaitText("has signed a seal");
+            assertEquals(List.of(), browser.complaints());
+        }
+    }
+
+    @Test
     void theInterfaceIsDescribed() throws Exception {
         try (RunningServer server = new RunningServer(temp.resolve("db"));
                 Browser browser = new Browser(temp.resolve("browser"))) {

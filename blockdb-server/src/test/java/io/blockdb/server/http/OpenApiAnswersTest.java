@@ -98,6 +98,7 @@ class OpenApiAnswersTest {
             server.fail(new RefusedException(RefusedException.Reason.OLDER_MEMBER, List.of(), "upgrade it"), true);
             ask("setImplicitTables").expect(409);
             server.fail(null, false);
+            ask("begin").with("_keys", "00000000").expect(409);
             asking.everywhere(409, request -> request);
             failures(server);
         }

@@ -74,7 +74,8 @@ public record Api(
         LedgerResolver targets = new LedgerResolver(ledgers.holders(), forwarder);
         SnapshotRead read = new SnapshotRead(node, ledgers.blocks(), config);
         EvidenceQueue evidence = new EvidenceQueue(ledgers.proofs(), traffic, config);
-        WriteResource writes = new WriteResource(node, answers, evidence, config, timeout);
+        TrustedKeyCheck keys = new TrustedKeyCheck(ledgers.proofs());
+        WriteResource writes = new WriteResource(node, answers, evidence, keys, config, timeout);
         DocsResource docs = new DocsResource(gate::provider);
         List<Route> routes = Stream.of(
                         writes.routes(),
@@ -85,7 +86,7 @@ public record Api(
                         new BatchChainResource(node, answers, config, timeout).routes(),
                         new FindResource(targets, read, timeout).routes(),
                         new DiffResource(targets, read).routes(),
-                        new TransactionResource(config, node, gate, transactions).routes(),
+                        new TransactionResource(config, node, gate, transactions, keys).routes(),
                         new WatchResource(feed).routes(),
                         new TableResource(targets, read).routes(),
                         new TableRoutes(targets, read, writes).routes(),

@@ -46,10 +46,16 @@ final class TransactionResource {
     private final boolean enabled;
     private final ServerConfig config;
     private final TransactionCallHandler calls;
+    private final TrustedKeyCheck keys;
 
     /** @param authenticator knows the principals for which other members ask */
     TransactionResource(
-            ServerConfig config, Node node, CallerAuthenticator authenticator, OpenTransactions transactions) {
+            ServerConfig config,
+            Node node,
+            CallerAuthenticator authenticator,
+            OpenTransactions transactions,
+            TrustedKeyCheck keys) {
+        this.keys = keys;
         this.node = node;
         this.authenticator = authenticator;
         this.enabled = config.get(ClusterSettings.ENABLE_TRANSACTIONS);
@@ -99,6 +105,9 @@ final class TransactionResource {
             throw new HttpProblem(
                     HttpProblem.Kind.FORBIDDEN,
                     "this server has no transactions over several requests: see cluster.enable_transactions");
+        }
+        if (action == Action.BEGIN) {
+            keys.require(ctx, List.of());
         }
         String id = ctx.pathParamMap().getOrDefault("tx_id", "");
         TransactionCall call = new TransactionCall(action, id, body, RequestIds.of(ctx));

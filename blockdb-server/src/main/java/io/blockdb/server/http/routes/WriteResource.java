@@ -55,9 +55,16 @@ import org.jspecify.annotations.Nullable;
  * @param node knows the leaders
  * @param answers runs the tasks that send the responses
  * @param evidence serves the writes that ask for their evidence
+ * @param keys refuses the writes that their clients could not verify
  * @param timeout how long a request may take
  */
-record WriteResource(Node node, Executor answers, EvidenceQueue evidence, ServerConfig config, Duration timeout) {
+record WriteResource(
+        Node node,
+        Executor answers,
+        EvidenceQueue evidence,
+        TrustedKeyCheck keys,
+        ServerConfig config,
+        Duration timeout) {
     private static final int REQUEST_ID_LENGTH_MAX = 128;
 
     List<Route> routes() {
@@ -148,6 +155,7 @@ record WriteResource(Node node, Executor answers, EvidenceQueue evidence, Server
         for (Write write : writes) {
             add(store, batch, write);
         }
+        keys.require(ctx, writes);
         byte[] requestId = requestId(ctx);
         if (requestId != null) {
             batch.requestId(requestId);

@@ -5,8 +5,10 @@ import {
   checkBundle,
   checkEvidence,
   checkReceipt,
+  forThePast,
   isBundle,
   keysIn,
+  parseGrowths,
   parseSigners,
   savedJson,
   savedText,
@@ -25,10 +27,14 @@ const example = proofField.placeholder;
 /** The text of the evidence file that was chosen. It is too long for the field, and must not be changed. */
 let evidenceFile = "";
 
+/** The output of prove-consistency, for what a retired key has signed. It is chosen as a second file. */
+let consistency = "";
+
 /** Counts the changes of the result, so that a slow check cannot replace a later one. */
 let turn = 0;
 
 const isHtml = (/** @type {string} */ text) => /^\s*</.test(text);
+const isGrowth = (/** @type {string} */ text) => /^[>\s]*\{"old_size"/.test(text);
 
 /** @param {unknown} [view] */
 function show(view) {
@@ -41,6 +47,11 @@ function show(view) {
 
 /** @type {(text: string, name: string) => void} */
 function putProof(text, name) {
+  if (isGrowth(text)) {
+    consistency = text;
+    return;
+  }
+  consistency = "";
   evidenceFile = isHtml(text) ? text : "";
   proofField.value = evidenceFile ? "" : text.trim();
   proofField.placeholder = evidenceFile ? `Evidence file ${name}` : example;
@@ -63,11 +74,17 @@ const place = (text, name) => (/^[>\s]*[{<]/.test(text) ? putProof(text, name) :
 async function take(files, put) {
   show();
   try {
+    /** @type {[string, string][]} */
+    const texts = [];
     for (const file of files) {
       if (file.size > FILE_BYTES_MAX) {
         throw new Unreadable(`${file.name} is larger than any proof`);
       }
-      put(savedText(new Uint8Array(await file.arrayBuffer())), file.name);
+      texts.push([savedText(new Uint8Array(await file.arrayBuffer())), file.name]);
+    }
+    // A new proof drops the consistency proof of the one before.
+    for (const [text, name] of texts.sort(([one], [other]) => Number(isGrowth(one)) - Number(isGrowth(other)))) {
+      put(text, name);
     }
     if ((evidenceFile || proofField.value) && keyField.value) {
       await check();
@@ -77,10 +94,19 @@ async function take(files, put) {
   }
 }
 
+/** The keys of each signer in the field. A key list may be half typed, and the check reports that. */
+function typedKeys() {
+  try {
+    return keysIn(keyField.value);
+  } catch {
+    return [];
+  }
+}
+
 /** Asks how many signers are needed if each ledger has several. */
 function keysChanged() {
   const counts = new Map();
-  for (const keys of keysIn(keyField.value)) {
+  for (const keys of typedKeys()) {
     for (const ledger of new Set(keys.map((key) => key.split("+")[0]))) {
       counts.set(ledger, (counts.get(ledger) ?? 0) + 1);
     }
@@ -98,23 +124,50 @@ async function checked() {
   if (text.trim() === "") {
     throw new Unreadable("there is no file yet. Choose one, or paste a receipt");
   }
-  const keys = keysIn(keyField.value);
-  if (keys.length === 0) {
-    throw new Unreadable("there is no public key yet. Nothing can be proved without it");
-  }
-  const signers = await parseSigners(keys).catch((problem) => {
+  /** @type {Set<string>} */
+  const unproved = new Set();
+  const signers = await trusted(unproved).catch((problem) => {
     throw new Unreadable(problem.message);
   });
   const needed = Number(threshold.value);
   if (isHtml(text)) {
     const evidence = await checkEvidence(text, signers, needed);
     const known = evidence.page === part("evidence-page").getAttribute("content") ? "this release" : "sealed";
-    return reportOf(evidence, evidence.foundPage === evidence.page ? known : "changed");
+    const page = evidence.foundPage === evidence.page ? known : "changed";
+    return reportOf(evidence, page, page === "changed" ? undefined : doubtOf(unproved));
   }
   const json = savedJson(text);
   return isBundle(json)
-    ? transactionOf(await checkBundle(json, signers, needed))
-    : receiptOf(await checkReceipt(json, signers, needed));
+    ? transactionOf(await checkBundle(json, signers, needed), doubtOf(unproved))
+    : receiptOf(await checkReceipt(json, signers, needed), doubtOf(unproved));
+}
+
+/** @param {Set<string>} unproved gets what retired keys leave open */
+async function trusted(unproved) {
+  const keys = keysIn(keyField.value);
+  if (keys.length === 0) {
+    throw new Unreadable("there is no public key yet. Nothing can be proved without it");
+  }
+  const proofs = consistency ? parseGrowths(savedJson(consistency)) : [];
+  return forThePast(await parseSigners(keys), { proofs: async () => proofs, unproved });
+}
+
+/**
+ * What replaces the verdict if the file rests on a retired key.
+ *
+ * @param {Set<string>} unproved
+ */
+function doubtOf(unproved) {
+  return unproved.size === 0
+    ? undefined
+    : html`<section class="outcome doubtful" role="status">
+        <h2>Proved only in part: this rests on the word of a retired key</h2>
+        ${[...unproved].map((reason) => html`<p>The ${reason}.</p>`)}
+        <p>
+          Ask the owner for a new file. A missing consistency proof is the output of
+          <code>blockdb-cli prove-consistency --from FILE --to KEY_LIST</code>: choose it as a second file.
+        </p>
+      </section>`;
 }
 
 async function check() {

@@ -24,19 +24,26 @@ const authorOf = (/** @type {Proved} */ { author }) => (author ? authorInWords(a
  * @param {string} proved
  * @param {string} limits
  * @param {[string, unknown][]} facts
+ * @param {unknown} doubt replaces the verdict
  */
-function shown(proved, limits, facts) {
+function shown(proved, limits, facts, doubt) {
   return html`<article class="report">
-    <section class="outcome valid" role="status">
-      <h2>Verified: ${proved}</h2>
-      <p>${limits}</p>
-    </section>
+    ${
+      doubt ??
+      html`<section class="outcome valid" role="status">
+        <h2>Verified: ${proved}</h2>
+        <p>${limits}</p>
+      </section>`
+    }
     <div class="ledger">${factsOf(facts)}</div>
   </article>`;
 }
 
-/** @param {Proved} proved */
-export function receiptOf(proved) {
+/**
+ * @param {Proved} proved
+ * @param {unknown} doubt replaces the verdict
+ */
+export function receiptOf(proved, doubt) {
   const { header, checkpoint, value } = proved;
   const put =
     value === null
@@ -57,6 +64,7 @@ export function receiptOf(proved) {
       ["Ledger", checkpoint.origin],
       ["Signed", signedBy(proved.signed)],
     ],
+    doubt,
   );
 }
 
@@ -74,8 +82,11 @@ function writesOf({ outcome, entries, first }) {
     ${more === 0 ? nothing : `and ${more.toLocaleString("en")} more, which blockdb-cli check lists`}`;
 }
 
-/** @param {Parts} parts */
-export function transactionOf(parts) {
+/**
+ * @param {Parts} parts
+ * @param {unknown} doubt replaces the verdict
+ */
+export function transactionOf(parts, doubt) {
   const commit = parts[0].outcome;
   return shown(
     "All of this transaction has happened.",
@@ -86,5 +97,6 @@ export function transactionOf(parts) {
       ["Author", authorOf(commit)],
       ...parts.map((part) => /** @type {[string, unknown]} */ (["Ledger", writesOf(part)])),
     ],
+    doubt,
   );
 }

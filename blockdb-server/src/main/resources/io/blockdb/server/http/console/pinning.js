@@ -56,8 +56,8 @@ async function unpinnedView(page) {
       <form class="card" aria-labelledby="given" @submit=${pinGiven}>
         <h2 id="given">Pin the owner’s key</h2>
         <p class="soft">
-          This is the safer way. Get the key from the owner of the database, and not through this server. A checkpoint from
-          an earlier visit also shows whether the history was changed since then.
+          This is the safer way. Get the key or the key list from the owner of the database, and not through this server. A
+          checkpoint from an earlier visit also shows whether the history was changed since then.
         </p>
         ${pasted(page, "key", "Key", true)} ${pasted(page, "checkpoint", "Checkpoint, if you have one", false)}
         <p><button class="send">Pin</button></p>

@@ -80,7 +80,9 @@ export async function pin(keys, notes) {
     .split(/(?<=^— .*\n)\n*(?=[^—\n])/m)
     .filter((note) => note.trim() !== "")
     .map(parseCheckpoint);
-  await Promise.all(given.map((checkpoint) => checkSignatures(checkpoint, signers, 1)));
+  // The server must continue them under a current key. So it does not matter whether their own key has ended.
+  const withoutEnds = signers.map((keys) => keys.map((key) => ({ ...key, end: undefined })));
+  await Promise.all(given.map((checkpoint) => checkSignatures(checkpoint, withoutEnds, 1)));
   if (new Set(given.map(({ origin }) => origin)).size < given.length) {
     throw new Error("two of the checkpoints belong to one ledger: give only one of them");
   }
@@ -175,4 +177,9 @@ export async function contradiction(trust, signal) {
  *
  * @param {string} keys
  */
-export const fingerprintsOf = (keys) => Promise.all(keysIn(keys).flat().map(fingerprintOf));
+export const fingerprintsOf = (keys) =>
+  Promise.all(
+    keysIn(keys)
+      .flat()
+      .map((key) => fingerprintOf(key.split(" ")[0])),
+  );

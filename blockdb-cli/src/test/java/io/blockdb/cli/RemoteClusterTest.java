@@ -104,6 +104,15 @@ class RemoteClusterTest {
     }
 
     @Test
+    void aMemberOfAnOlderReleasePreparesNoKey() {
+        server.problem(404, "NotFound", "no layout of shards", "")
+                .problem(400, "InvalidRequest", "unknown field \\u0027prepare\\u0027: the known fields are lost", "");
+        CliHarness.Result refused = cli.run("key", "prepare");
+        assertEquals(3, refused.exit());
+        assertTrue(refused.err().contains("cannot prepare a key: upgrade it first"), refused.err());
+    }
+
+    @Test
     void membersComeAndGo() {
         server.json(200, "{'success':true,'message':'Node added successfully'}")
                 .json(200, "{'success':true,'message':'Node removed successfully'}")

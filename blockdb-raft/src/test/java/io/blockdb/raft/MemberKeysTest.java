@@ -153,6 +153,40 @@ final class MemberKeysTest {
     }
 
     @Test
+    @Tag("full")
+    void theLastKeyOutlivesItsMemberWhileNobodySigns() throws Exception {
+        members.drawPort("c");
+        VerifierKey key = single("a", "c");
+        Files.delete(pem("a", key));
+        members.startAll();
+
+        members.member("a").remove("c");
+
+        assertEquals(List.of(key), active());
+    }
+
+    @Test
+    @Tag("full")
+    void aMemberThatHasLostItsAnchorReplacesOnlyItsOwnKey() throws Exception {
+        members.startAll();
+        members.awaitSettled();
+        List<LedgerKey> before = members.database("b").keys();
+        members.stop("b");
+        Files.delete(members.directory("b").resolve("keys/ANCHOR"));
+        members.start("b");
+        await("the advice", () -> members.member("b").keyWarning().contains("'key rotate --lost'"));
+
+        assertEquals(
+                before.stream()
+                        .filter(key -> key.node().equals("b"))
+                        .map(LedgerKey::key)
+                        .toList(),
+                members.database("b").replaceLostKey().retired());
+
+        assertBothSign();
+    }
+
+    @Test
     void anEmptyMemberDoesNotRetireTheKeyThatHasItsName() throws Exception {
         VerifierKey key = single("b", "a");
         members.startAll();

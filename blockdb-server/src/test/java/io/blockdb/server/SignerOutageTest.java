@@ -123,13 +123,15 @@ class SignerOutageTest {
             vault.seal();
             third.close();
             start(cluster, third, vault, third.name);
-            cluster.awaitWhole();
+            await(() -> third.get("/health/ready"), Answer::succeeded);
+            await(() -> first.get("/cluster/health"), health -> health.body().contains("it cannot sign: the signer"));
             put(third, "b");
             await(() -> third.get("/health"), health -> health.body().contains("Vault is sealed"));
             assertFalse(third.get("/api/v1/receipt/b").succeeded());
             vault.unseal();
             await(() -> third.get("/api/v1/receipt/b"), Answer::succeeded);
             awaitHealth(third, "healthy");
+            cluster.awaitWhole();
             assertEquals(keys, first.get(ofSecond).body());
 
             // A rotation inside Vault reaches each shard without a restart.

@@ -352,8 +352,17 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
 
     @Override
     public KeyRotation changeKey(KeyChange change, String unused) throws IOException {
-        return execute(
-                change == KeyChange.PREPARE ? proofs.prepareKey() : proofs.rotateKey(change == KeyChange.REPLACE_LOST));
+        if (change != KeyChange.PREPARE) {
+            return execute(proofs.rotateKey(change == KeyChange.REPLACE_LOST));
+        }
+        try {
+            return execute(proofs.prepareKey());
+        } catch (IllegalArgumentException e) {
+            if (String.valueOf(e.getMessage()).contains("unknown field 'prepare'")) {
+                throw new IOException(hostAndPort() + " runs a release that cannot prepare a key: upgrade it first", e);
+            }
+            throw e;
+        }
     }
 
     /**

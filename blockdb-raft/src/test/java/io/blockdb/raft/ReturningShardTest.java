@@ -56,7 +56,7 @@ final class ReturningShardTest {
     private LocalReplicas start(RaftHost host) throws IOException {
         running.add(host::close);
         Calls calls = new Calls(host.channels, workers);
-        LocalReplicas replicas = new LocalReplicas(host, calls);
+        LocalReplicas replicas = new LocalReplicas(host, calls, host.config.directory());
         replicas.openAll();
         host.start(List.of(calls.service()));
         return replicas;

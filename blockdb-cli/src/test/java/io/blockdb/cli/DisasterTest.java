@@ -79,9 +79,7 @@ final class DisasterTest {
         "ALONE,   SAVED,       END",
         "ALONE,   LOST,        PAST",
         "ALONE,   FOUND_LATER, END",
-        "CLUSTER, LOST,        END",
         "SHARDS,  SAVED,       PAST",
-        "SHARDS,  LOST,        END",
     })
     void proofsGoOn(Setup setup, Keys keys, Until until) throws Exception {
         recover(setup, keys, until);
@@ -95,10 +93,12 @@ final class DisasterTest {
         "ALONE,               FOUND_LATER, PAST",
         "CLUSTER,             SAVED,       END",
         "CLUSTER,             SAVED,       PAST",
+        "CLUSTER,             LOST,        END",
         "CLUSTER,             LOST,        PAST",
         "CLUSTER,             FOUND_LATER, END",
         "CLUSTER,             FOUND_LATER, PAST",
         "SHARDS,              SAVED,       END",
+        "SHARDS,              LOST,        END",
         "SHARDS,              LOST,        PAST",
         "SHARDS,              FOUND_LATER, END",
         "SHARDS,              FOUND_LATER, PAST",

@@ -60,6 +60,7 @@ final class Site implements AutoCloseable {
             settings.put("database.data_dir", path(name));
             settings.put("database.memtable_size_limit", "4MB");
             settings.put("server.port", ports.get(name).toString());
+            settings.put("server.shutdown_timeout", "0s"); // Idle connections would hold up each stop.
             settings.put("cluster.node_id", name);
             settings.put("cluster.shards", Integer.toString(shards));
             if (names.size() > 1) {

@@ -133,7 +133,7 @@ class AuditTest {
         putAndAnchor("rotated");
         Result oldKey = cli.run("audit", "--key", first, "--bucket", url);
         assertSays(ExitCode.DONE, "up to block 1, of", oldKey);
-        assertSays(ExitCode.DONE, "add the new key", oldKey);
+        assertSays(ExitCode.DONE, "That is a rotation or a forgery", oldKey);
 
         Directories.delete(cli.directory());
         cli.run("put", "k", "another ledger").done();

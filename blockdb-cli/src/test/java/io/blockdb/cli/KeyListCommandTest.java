@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,6 +11,7 @@ import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
+import io.blockdb.testing.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +115,25 @@ final class KeyListCommandTest {
     }
 
     @Test
+    void theAuditorsScriptTakesTheListAndTheProof() throws Exception {
+        String receipt = file("receipt", cli.run("receipt", "k", "--table", "t").done());
+        String list = rotateAndList();
+        assertTrue(script(receipt, "--key", list).startsWith("proved only in part"));
+        assertTrue(script(receipt, "--key", list, "--consistency", proofFor(receipt, list))
+                .startsWith("the receipt is valid"));
+    }
+
+    private static String script(String... arguments) throws Exception {
+        List<String> command =
+                new ArrayList<>(List.of(Program.PYTHON_FOR_CLIENT.require(), "../tools/verify_receipt.py", "receipt"));
+        command.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertEquals(0, process.waitFor(), printed);
+        return printed;
+    }
+
+    @Test
     void aRetiredKeySignsNeitherLaterBlocksNorAShorterFork() throws IOException {
         String honest = file("honest", cli.run("receipt", "k", "--table", "t").done());
         String list = rotateAndList();
@@ -168,6 +189,11 @@ final class KeyListCommandTest {
         String fresh = file("fresh", cli.run("checkpoint").done());
         assertEquals(0, cli.run("audit", "--key", list, "--checkpoint", common).exit());
         assertSays(1, "Signed by another key", cli.run("audit", "--key", oldKey, "--checkpoint", fresh));
+        assertEquals(
+                0,
+                cli.run("verify", "--verifier-key", list, "--checkpoint", common)
+                        .exit());
+        assertSays(1, "Signed by another key", cli.run("verify", "--verifier-key", oldKey, "--checkpoint", fresh));
         for (int i = 0; i < 6; i++) {
             thief.run("put", "k" + i, "v").done();
         }

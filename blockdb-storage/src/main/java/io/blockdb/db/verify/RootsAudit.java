@@ -8,6 +8,7 @@ import io.blockdb.ledger.TreeAudit;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.SignedNote;
 import io.blockdb.proof.VerifierKey;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -160,7 +161,16 @@ final class RootsAudit {
     }
 
     private static Failure unsigned(RootClaim claim) {
-        return new Failure(claim.source(), 0, -1, "none of the accepted keys has signed this checkpoint");
+        Checkpoint checkpoint = claim.checkpoint();
+        List<String> others = checkpoint.signedNote().signatures().stream()
+                .filter(line -> line.name().equals(checkpoint.origin().toString()))
+                .map(SignedNote.Line::keyId)
+                .toList();
+        String cause = claim.keys().isEmpty() || others.isEmpty()
+                ? ""
+                : ". Signed by another key, " + String.join(", ", others)
+                        + ". That is a rotation or a forgery: ask the owner";
+        return new Failure(claim.source(), 0, -1, "none of the accepted keys has signed this checkpoint" + cause);
     }
 
     private void refute(RootClaim claim, String reason) {

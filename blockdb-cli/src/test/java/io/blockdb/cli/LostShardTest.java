@@ -1,11 +1,16 @@
 package io.blockdb.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
 import io.blockdb.client.Batch;
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,16 +70,19 @@ final class LostShardTest {
     private void recover(boolean keysSaved) throws Exception {
         String recipe =
                 Files.readString(Path.of("../docs/shards.md")).split("## If all copies of a shard are lost", 2)[1];
-        try (Site site = new Site(temp, 2)) {
+        try (Site site = new Site(temp, 3)) {
             site.start(List.of("a"), Map.of("database.backup_dir", site.path("backups")));
-            write(site, "old", 0);
+            write(site, keys("old", KEYS));
             String url = site.url("a");
             String oldReceipt = site.save("old", site.eventually("--url", url, "receipt", "old-0"));
             site.run("-d", site.path("a"), "key", "save", site.path("saved-keys"));
             site.run("--url", url, "backup", "nightly");
-            // The first key chooses the home, so both shards are the home of some transactions.
-            Map<String, String> torn = new LinkedHashMap<>();
-            IntStream.range(0, KEYS).forEach(first -> torn.put(write(site, "torn" + first, first), "torn" + first));
+            // The first key chooses the home. Shard 0 knows nothing of the last two, and must not call them aborted.
+            Map<String, List<String>> torn = new LinkedHashMap<>();
+            for (List<Integer> shards : List.of(List.of(0, 1, 1), List.of(1, 0, 2), List.of(1, 2), List.of(2, 1))) {
+                List<String> keys = keysIn(site, "torn" + torn.size(), shards);
+                torn.put(write(site, keys), keys);
+            }
             site.run("--url", url, "export"); // All parts are written afterwards.
             loseAndRestoreShard(site);
             site.follow(
@@ -84,7 +92,7 @@ final class LostShardTest {
             String trusted = site.save("new.vkey", site.follow(recipe, "URL key", Map.of("URL", url)));
 
             site.run("check", oldReceipt, "--key", trusted);
-            write(site, "new", 0);
+            write(site, keys("new", KEYS));
             for (int i = 0; i < KEYS; i++) {
                 for (String key : List.of("old-" + i, "new-" + i)) {
                     site.run(
@@ -119,32 +127,51 @@ final class LostShardTest {
         }
     }
 
+    private static List<String> keys(String prefix, int count) {
+        return IntStream.range(0, count).mapToObj(i -> prefix + "-" + i).toList();
+    }
+
+    /** A key for each of some shards. */
+    private static List<String> keysIn(Site site, String prefix, List<Integer> shards) throws IOException {
+        List<String> keys = new ArrayList<>();
+        try (BlockDb first =
+                BlockDb.open(Path.of(site.path("a")), Options.defaults().withReadOnly(true))) {
+            ShardLayout layout = first.shard().layout();
+            for (String key : keys(prefix, 1000)) {
+                if (keys.size() < shards.size()
+                        && layout.shardOf(TableName.DEFAULT, key.getBytes(UTF_8)) == shards.get(keys.size())) {
+                    keys.add(key);
+                }
+            }
+        }
+        return keys;
+    }
+
     /** Writes a batch, and returns its transaction. */
-    private static String write(Site site, String prefix, int first) {
+    private static String write(Site site, List<String> keys) {
         Batch batch = new Batch();
-        IntStream.range(0, KEYS).forEach(i -> batch.put(Key.of(prefix + "-" + (first + i) % KEYS), "1"));
+        keys.forEach(key -> batch.put(Key.of(key), "1"));
         try (BlockDbClient client = BlockDbClient.builder(site.url("a")).build()) {
             return client.write(batch).transaction();
         }
     }
 
-    /** @param torn the prefix of its keys, by the id of a transaction */
-    private static void checkLostTransactions(Site site, Map<String, String> torn) throws IOException {
+    /** @param torn its keys, by the id of a transaction */
+    private static void checkLostTransactions(Site site, Map<String, List<String>> torn) throws IOException {
         String file = lostTransactions(site);
         assertTrue(file.contains("missing in shard 1: the commit"), file);
-        assertTrue(file.matches("(?s).*missing in shard 1: [0-9] write.*"), file);
+        assertTrue(file.contains("missing in shard 1: 2 writes"), file);
         for (String entry : file.split("\n(?! )", -1)) {
             String id = entry.lines().findFirst().orElse("");
-            String prefix = torn.remove(id);
-            if (id.isEmpty() || prefix == null) {
+            List<String> keys = torn.remove(id);
+            if (keys == null) {
                 assertEquals("", entry, file);
                 continue;
             }
-            for (int i = 0; i < KEYS; i++) {
-                String key = prefix + "-" + i;
+            for (String key : keys) {
                 assertEquals(
                         site.attempt("--url", site.url("a"), "get", key).exit() == 0,
-                        entry.contains("survived in shard 0: put '" + key + "' in table default, sequence "),
+                        entry.matches("(?s).*survived in shard [02]: put '" + key + "' in table default, sequence .*"),
                         key + " in " + entry);
             }
             assertTrue(entry.contains("missing in shard 1: "), entry);

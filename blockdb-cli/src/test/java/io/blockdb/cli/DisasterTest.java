@@ -179,7 +179,7 @@ final class DisasterTest {
     private static String replaceKeys(Site site, String advice) throws IOException {
         Map<String, String> server = Map.of("URL", site.url("a"));
         site.follow(advice, "key rotate --lost", server);
-        return site.save("new.vkey", site.follow(advice, " key", server));
+        return site.save("new.vkey", site.follow(advice, " key list", server));
     }
 
     private static void checkReceipts(Site site, String prefix, String trusted) throws IOException {

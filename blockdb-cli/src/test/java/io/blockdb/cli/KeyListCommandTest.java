@@ -18,7 +18,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -200,6 +202,51 @@ final class KeyListCommandTest {
         assertEquals(
                 0, thief.run("audit", "--key", oldKey, "--checkpoint", common).exit());
         assertSays(1, "the key list ends a key at", thief.run("audit", "--key", list, "--checkpoint", common));
+    }
+
+    @Test
+    void verifyAndAuditRefuseWhatAThiefHasSigned() throws IOException {
+        String common = file("common", thief.run("checkpoint").done());
+        String list = rotateAndList();
+        String stolen = file(
+                "stolen",
+                cli.run("key", "list", "--stolen", oldId.toUpperCase(Locale.ROOT), "--checkpoint", common)
+                        .done());
+        String fork = file("fork", forkedCheckpoint());
+        assertSays(3, "use a newer copy", thief.run("verify", "--verifier-key", list, "--checkpoint", fork));
+        for (int i = 0; i < 6; i++) {
+            thief.run("put", "k" + i, "v").done();
+        }
+        String later = file("later", thief.run("checkpoint").done());
+
+        assertSays(1, "another history", thief.run("verify", "--verifier-key", list, "--checkpoint", fork));
+        assertSays(1, "is retired", thief.run("verify", "--verifier-key", list, "--checkpoint", later));
+        assertSays(1, "is stolen", thief.run("verify", "--verifier-key", stolen, "--checkpoint", later));
+        assertSays(1, "is stolen", thief.run("audit", "--key", stolen, "--checkpoint", common));
+        assertSays(0, "✓", cli.run("verify", "--verifier-key", stolen, "--checkpoint", common));
+        assertSays(0, "✓", cli.run("audit", "--key", stolen, "--checkpoint", common));
+    }
+
+    @Test
+    void aServerThatCannotSignIsNotAuditedUntilItHasItsKey() throws IOException {
+        assertEquals(0, cli.run("key", "save", path("old")).exit());
+        String list = rotateAndList();
+        String kept = file("kept", cli.run("checkpoint").done());
+        StringBuilder joined = new StringBuilder(Files.readString(temp.resolve("old/" + oldId + ".pem")));
+        try (Stream<Path> files = Files.list(cli.directory().resolve("keys"))) {
+            for (Path key :
+                    files.filter(file -> file.toString().endsWith(".pem")).toList()) {
+                joined.append("the next key:\n").append(Files.readString(key));
+                Files.delete(key);
+            }
+        }
+        try (Server server = start(cli.directory(), Map.of("server.port", "0"))) {
+            at(server).run("put", "unsigned", "v").done();
+            assertSays(3, "Not audited", at(server).run("audit", "--key", list, "--checkpoint", kept));
+
+            assertSays(0, ".pem", cli.run("key", "load", file("joined", joined.toString())));
+            assertSays(0, "✓", at(server).run("audit", "--key", list, "--checkpoint", kept));
+        }
     }
 
     @Test

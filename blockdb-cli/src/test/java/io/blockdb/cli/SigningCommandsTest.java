@@ -175,7 +175,10 @@ final class SigningCommandsTest {
         CliHarness.Result rotated = cli.run("key", "rotate", "--receipt", file("handover.json"));
         assertEquals(0, rotated.exit(), rotated.err());
         String oldId = old.split("\\+")[1];
-        assertEquals("Note: key " + oldId + " is retired; what it signed stays valid\n", rotated.err());
+        assertEquals(
+                "Note: key " + oldId
+                        + " is retired; what it signed stays valid\nNote: now save the private keys with 'key save', and hand out the output of 'key list'\n",
+                rotated.err());
         assertEquals(old + "\n" + rotated.out(), cli.run("key").done());
         assertTrue(cli.run("key", "--output", "json").done().contains("\"state\":\"retired\""));
         assertTrue(cli.run("key", "--output", "table").done().contains("STATE"));
@@ -272,9 +275,13 @@ final class SigningCommandsTest {
 
         assertEquals(2, both.exit());
         assertTrue(both.err().contains("node1, node2") && both.err().contains("Add --member"), both.err());
-        assertEquals(
-                cli.directory().resolve("keys/" + second.keyId() + ".pem") + "\n",
-                cli.run("key", "load", file("saved"), "--member", "node2").done());
+
+        CliHarness.Result beside = cli.run("key", "load", file("saved"), "--member", "node2");
+        assertEquals(2, beside.exit());
+        Files.delete(cli.directory().resolve(beside.err().replaceFirst("(?s).*first delete (\\S+) there.*", "$1")));
+        CliHarness.Result loaded = cli.run("key", "load", file("saved"), "--member", "node2");
+        assertEquals(cli.directory().resolve("keys/" + second.keyId() + ".pem") + "\n", loaded.out());
+        assertTrue(loaded.err().contains("If that happens to node1"), loaded.err());
     }
 
     @Test

@@ -45,7 +45,8 @@ public final class OutcomeUnknownException extends BlockDbClientException {
     @Internal
     public static OutcomeUnknownException unproved(String write, @Nullable String idempotencyKey, Throwable cause) {
         return new OutcomeUnknownException(
-                write + " is acknowledged, not verified. It was perhaps carried out: " + cause.getMessage()
+                write + " is acknowledged, not verified. It was perhaps carried out: "
+                        + String.valueOf(cause.getMessage()).replaceFirst("\\.$", "")
                         + ". Do not repeat it under another id before you have checked the current state",
                 idempotencyKey,
                 cause);

@@ -424,6 +424,8 @@ final class AnchorAudit {
 
     private void judgeEnds() throws IOException {
         for (KeyEnd end : trusted.ends()) {
+            // This throws for a ledger that cannot be read, which is not an empty one.
+            blocks = ledger.blocks();
             if (end.size() > blocks || !ledger.continues(end.size(), end.root())) {
                 report(
                         Verdict.CHANGED,
@@ -432,6 +434,24 @@ final class AnchorAudit {
                                 + (end.size() > blocks ? "only " + CountFormat.format(blocks) : "others"));
                 return;
             }
+        }
+        // A stolen key may end at a root that the thief's copy has too.
+        Checkpoint newest = trusted.ends().isEmpty() ? null : ledger.signed();
+        String tooLate = newest == null ? null : refusal(trusted.ofAnySigner(), newest);
+        if (newest != null && tooLate != null && refusal(trusted.withoutEnds().ofAnySigner(), newest) == null) {
+            report(
+                    Verdict.CHANGED,
+                    "The history was changed, or this is an older copy: the key list refuses the ledger's newest"
+                            + " checkpoint. " + tooLate);
+        }
+    }
+
+    private static @Nullable String refusal(CheckpointVerifier verifier, Checkpoint checkpoint) {
+        try {
+            verifier.verify(checkpoint);
+            return null;
+        } catch (ProofException e) {
+            return e.reason();
         }
     }
 

@@ -359,7 +359,11 @@ public final class RestoreCommand extends SentenceCommand {
             out().line("  All values and hashes are correct; the root of %s matches the checkpoint, signed by %s"
                     .formatted(
                             CountFormat.format(report.checkpointSize(), "block"),
-                            report.trusted() ? "a key that you gave" : "a key that the backup lists"));
+                            !report.trusted()
+                                    ? "a key that the backup lists"
+                                    : keys.unproved(report).isEmpty()
+                                            ? "a key that you gave"
+                                            : "a retired key, which proves it only in part"));
         } else {
             out().line("  All values and hashes are correct");
         }

@@ -25,13 +25,13 @@ final class SigningAdvice {
             return List.of(
                     saved,
                     "if the key is lost, run '" + here + " key rotate --lost', and give everybody the output of '"
-                            + here + " key'");
+                            + here + " key list'");
         }
         // A new key is a write. The survivors may have other blocks at its height, and would refuse this server.
         return List.of(
                 saved,
                 "if the keys are lost, first start the server together with all members that are left. Only then run"
                         + " 'blockdb-cli --url URL key rotate --lost', and give everybody the output of 'blockdb-cli"
-                        + " --url URL key'");
+                        + " --url URL key list'");
     }
 }

@@ -85,6 +85,8 @@ final class RetiredKeys implements RetiredKeyPolicy {
                 reason -> lines.add("  Not proved: that it was signed before the key ended. The " + reason + "."));
         if (lacksProof) {
             lines.add("  " + advice() + ".");
+        } else {
+            lines.add("  Ask the owner for a new file, which a current key signs.");
         }
         return String.join("\n", lines);
     }

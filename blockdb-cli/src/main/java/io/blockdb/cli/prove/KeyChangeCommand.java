@@ -79,6 +79,9 @@ abstract class KeyChangeCommand extends BaseCommand {
             }
             ReceiptFile.write(receiptFile, handover);
         }
+        if (!done.isEmpty() && change != KeyChange.PREPARE) {
+            messages().note("now save the private keys with 'key save', and hand out the output of 'key list'");
+        }
     }
 
     private static boolean isShard(Database db) throws IOException {
@@ -92,7 +95,7 @@ abstract class KeyChangeCommand extends BaseCommand {
             try {
                 target.source().signing(db -> change(db, change, true, done));
             } catch (IOException e) {
-                messages().note(target.name() + " has failed" + (first == null ? "" : ": " + ErrorReport.text(e)));
+                messages().note(target.name() + " has failed: " + ErrorReport.text(e));
                 first = first == null ? e : first;
             }
         }
@@ -121,9 +124,8 @@ abstract class KeyChangeCommand extends BaseCommand {
         }
         if (rotation.handover() == null && done.stream().allMatch(earlier -> earlier.handover() != null)) {
             messages()
-                    .note(
-                            "no older key signed for the new one: give the new key to every verifier yourself. 'key' prints"
-                                    + " all keys, also those of other members");
+                    .note("no older key signed for the new one: give the new key to every verifier yourself. 'key list'"
+                            + " prints all keys, also those of other members");
         }
         out().line(rotation.key().toString());
         return done.add(rotation);

@@ -3,6 +3,7 @@ package io.blockdb.cli.prove;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.cli.check.LedgerRoots;
 import io.blockdb.cli.check.ProofFile;
 import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -56,6 +58,7 @@ public final class KeyListCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
+        stolen = stolen.stream().map(id -> id.toLowerCase(Locale.ROOT)).toList();
         Map<LedgerId, Checkpoint> kept = kept();
         LedgerRoots database = new LedgerRoots(root(), database());
         List<LedgerKey> keys = new ArrayList<>();
@@ -110,6 +113,13 @@ public final class KeyListCommand extends BaseCommand {
                 throw new UsageException("--checkpoint needs --stolen with a key of its ledger, " + ledger);
             }
         }
+        for (LedgerKey key : keys) {
+            if (isStolen(key) && !kept.isEmpty() && !kept.containsKey(ledgerOf(key))) {
+                messages()
+                        .warning("key " + key.key().keyId() + " ends only at its retirement, because no --checkpoint"
+                                + " belongs to its ledger, " + ledgerOf(key));
+            }
+        }
     }
 
     private boolean isStolen(LedgerKey key) {
@@ -132,8 +142,8 @@ public final class KeyListCommand extends BaseCommand {
         if (!database.consistency(ledgerOf(key), kept.treeSize(), retired.size())
                 .proves(kept.root(), retired.root())) {
             throw new IOException("ledger " + ledgerOf(key) + " does not continue the --checkpoint of "
-                    + kept.treeSize() + " blocks, so its history was changed. Keep that checkpoint, and restore a"
-                    + " backup that continues it");
+                    + kept.treeSize() + " blocks. Either the thief has signed it: then give an older one. Or the"
+                    + " ledger's history was changed: then keep it, and restore a backup that continues it");
         }
         return new KeyEnd(kept.treeSize(), kept.root(), true);
     }

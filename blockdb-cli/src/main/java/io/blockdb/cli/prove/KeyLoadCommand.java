@@ -53,6 +53,7 @@ final class KeyLoadCommand extends BaseCommand {
         SavedKeys saved = SavedKeys.read(places);
         Map<Path, List<LedgerKey>> chosen = new LinkedHashMap<>();
         Set<String> names = new TreeSet<>();
+        Set<String> others = new TreeSet<>();
         List<String> notes = new ArrayList<>();
         for (DatabaseProvider ledger : LedgerOption.each(database())) {
             Path directory = Objects.requireNonNull(ledger.directory());
@@ -62,7 +63,18 @@ final class KeyLoadCommand extends BaseCommand {
             usable.forEach(key -> names.add(key.node()));
             SavedKeys own = SavedKeys.inLedger(directory, keys);
             if (!usable.isEmpty()) {
-                chosen.put(directory, ofOneMember(usable));
+                List<LedgerKey> taken = ofOneMember(usable);
+                requireNoOtherMember(
+                        directory,
+                        taken.get(0).node(),
+                        keys.stream()
+                                .filter(key -> key.active() && own.has(key))
+                                .toList());
+                chosen.put(directory, taken);
+                keys.stream()
+                        .filter(key ->
+                                key.active() && !key.node().equals(taken.get(0).node()))
+                        .forEach(key -> others.add(key.node()));
             } else if (keys.stream().noneMatch(key -> key.active() && own.has(key))) {
                 notes.add(directory + " still has no private key. " + WHEN_LOST);
             }
@@ -84,7 +96,25 @@ final class KeyLoadCommand extends BaseCommand {
                 out().line(saved.loadInto(ledger.getKey(), key).toString());
             }
         }
+        if (!others.isEmpty()) {
+            messages()
+                    .note("a member that starts without its key makes a new one. If that happens to "
+                            + Text.printable(String.join(" or ", others))
+                            + ", run 'key save' there, and hand out the new output of 'key list'");
+        }
         return ExitCode.DONE;
+    }
+
+    /** @param present the active keys that the directory has already */
+    private static void requireNoOtherMember(Path directory, String member, List<LedgerKey> present) {
+        for (LedgerKey key : present) {
+            if (!key.node().equals(member)) {
+                throw new UsageException("nothing was loaded: " + directory + " has the key of member "
+                        + Text.printable(key.node())
+                        + ", and a server may have those of only one. To give it the key of " + Text.printable(member)
+                        + ", first delete keys/" + key.key().keyId() + ".pem there");
+            }
+        }
     }
 
     /** A server with the keys of two members could sign for both. A shard that the named member lacked takes another's. */
@@ -92,7 +122,7 @@ final class KeyLoadCommand extends BaseCommand {
         List<String> names = keys.stream().map(LedgerKey::node).distinct().toList();
         if (names.size() > 1 && member == null) {
             throw new UsageException("the saved keys belong to the members " + Text.printable(String.join(", ", names))
-                    + ", and a server may have those of only one. Add --member with the name that this server gets");
+                    + ", and a server may have those of only one. Add --member with one of these names");
         }
         String name = names.contains(member) ? member : names.get(0);
         return keys.stream().filter(key -> key.node().equals(name)).toList();

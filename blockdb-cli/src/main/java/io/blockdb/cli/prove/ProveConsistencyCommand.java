@@ -4,6 +4,7 @@ import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.DatabaseProvider;
 import io.blockdb.cli.check.CheckEvidenceCommand;
 import io.blockdb.cli.check.CheckpointsInFile;
+import io.blockdb.cli.check.LedgerRoots;
 import io.blockdb.cli.check.ProofInput;
 import io.blockdb.cli.check.ProofKind;
 import io.blockdb.cli.check.TrustedKeys;

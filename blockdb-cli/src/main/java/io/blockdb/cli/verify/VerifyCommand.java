@@ -4,6 +4,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.ShardDirectories;
 import io.blockdb.cli.backend.Verification;
+import io.blockdb.cli.check.LedgerRoots;
 import io.blockdb.cli.check.TrustedKeys;
 import io.blockdb.cli.options.AttachedValueCheck;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
@@ -25,6 +26,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.keys.KeyList;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.Sizes;
@@ -116,7 +118,7 @@ public final class VerifyCommand extends SentenceCommand {
             paramLabel = "VKEY",
             split = TrustedKeys.SEPARATOR,
             splitSynopsisLabel = ",",
-            description = "A key that may have signed the checkpoint; default: the keys that the ledger itself lists.")
+            description = "A key that may have signed the checkpoint, or a key list; default: the keys of the ledger.")
     private List<String> verifierKeys = new ArrayList<>();
 
     @Option(
@@ -155,6 +157,11 @@ public final class VerifyCommand extends SentenceCommand {
             VerifyScope whole = withTempDirectory(VerifyScope.ALL.withClaims(claims()));
             return new RepairRun(root(), copy, format).run(report, () -> verify(whole), this::show);
         }
+        KeyList list = TrustedKeys.list("--verifier-key", verifierKeys);
+        if (list != null && report.valid()) {
+            report = new KeyListCheck(new LedgerRoots(root(), database())).addTo(report, list, scope.claims());
+        }
+        boolean valid = report.valid();
         if (format == OutputFormat.JSON) {
             VerifyFields.write(report, found.shards(), scope, out());
         } else {
@@ -172,10 +179,10 @@ public final class VerifyCommand extends SentenceCommand {
         }
         if (format == OutputFormat.TABLE) {
             report.notes().stream()
-                    .filter(note -> report.valid() || !MountQuestion.isIn(note))
+                    .filter(note -> valid || !MountQuestion.isIn(note))
                     .forEach(note -> messages().note(Text.printable(note)));
         }
-        return report.valid() ? ExitCode.DONE : ExitCode.NO;
+        return valid ? ExitCode.DONE : ExitCode.NO;
     }
 
     /** Prints the result, and what was not checked. */

@@ -22,6 +22,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +38,8 @@ import org.slf4j.LoggerFactory;
 public final class KeyFiles {
     /** A private key file has about 120 bytes. */
     private static final int LENGTH_MAX = 64 << 10;
+
+    private static final Pattern PEM = Pattern.compile("-----BEGIN PRIVATE KEY-----[^-]*+-----END PRIVATE KEY-----");
 
     /** First byte of DER: a sequence. */
     private static final byte DER_SEQUENCE = 0x30;
@@ -244,13 +248,26 @@ public final class KeyFiles {
      */
     public List<SigningKey> readAll() throws IOException {
         if (!fileSystem.isDirectory(directory)) {
-            return List.of(read(directory));
+            List<SigningKey> keys = readEach(directory);
+            return keys.isEmpty() ? List.of(read(directory)) : keys;
         }
         List<SigningKey> keys = new ArrayList<>();
         for (String name : fileSystem.list(directory)) {
-            SigningKey key = readIfKey(directory.resolve(name));
-            if (key != null) {
-                keys.add(key);
+            keys.addAll(readEach(directory.resolve(name)));
+        }
+        return keys;
+    }
+
+    /** The keys in a file that people may have joined from several, with remarks between them. */
+    private List<SigningKey> readEach(Path file) throws IOException {
+        List<SigningKey> keys = new ArrayList<>();
+        if (fileSystem.exists(file) && !fileSystem.isDirectory(file)) {
+            try {
+                for (Matcher each = PEM.matcher(readText(file)); each.find(); ) {
+                    keys.add(SigningKey.parsePem(each.group()));
+                }
+            } catch (CannotSignException | MalformedException noKey) {
+                return keys;
             }
         }
         return keys;
@@ -274,7 +291,7 @@ public final class KeyFiles {
         }
     }
 
-    private SigningKey read(Path path) throws IOException {
+    private String readText(Path path) throws IOException {
         byte[] bytes;
         try (ReadableFile file = fileSystem.openForReading(path)) {
             long size = file.size();
@@ -284,7 +301,11 @@ public final class KeyFiles {
             bytes = new byte[(int) size];
             file.read(0, bytes, 0, bytes.length);
         }
-        String pem = pem(bytes);
+        return pem(bytes);
+    }
+
+    private SigningKey read(Path path) throws IOException {
+        String pem = readText(path);
         Map.Entry<String, SigningKey> known = parsed;
         try {
             if (known == null || !known.getKey().equals(pem)) {

@@ -1,4 +1,4 @@
-package io.blockdb.cli.prove;
+package io.blockdb.cli.check;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread.
  */
-final class LedgerRoots {
+public final class LedgerRoots {
     private static final TableName KEYS = TableName.of("_keys");
 
     private final @Nullable RemoteDatabase server;
     private final @Nullable ShardDirectories directories;
     private final List<LedgerId> ledgers;
 
-    LedgerRoots(RootCommand root, DatabaseProvider source) throws IOException {
+    public LedgerRoots(RootCommand root, DatabaseProvider source) throws IOException {
         List<LedgerKey> keys = source.reading(db -> db.proofs().keys());
         if (keys.isEmpty()) {
             throw new IOException("the database has no key yet: its first write creates one");
@@ -63,12 +63,12 @@ final class LedgerRoots {
     }
 
     /** The ledgers, in the order of the shards. */
-    List<LedgerId> ledgers() {
+    public List<LedgerId> ledgers() {
         return ledgers;
     }
 
     /** The keys that sign or have signed for a ledger, the oldest first. */
-    List<LedgerKey> keys(LedgerId ledger) throws IOException {
+    public List<LedgerKey> keys(LedgerId ledger) throws IOException {
         if (server != null) {
             return server.execute(calls(ledger).keys());
         }
@@ -78,7 +78,7 @@ final class LedgerRoots {
     }
 
     /** The root of the tree that ends with the block that has retired a key. */
-    Hash rootAtRetirement(LedgerKey key) throws IOException {
+    public Hash rootAtRetirement(LedgerKey key) throws IOException {
         LedgerId ledger = key.key().origin().ledgerId();
         if (server == null) {
             try (BlockDb db = open(shardOf(ledger))) {
@@ -120,7 +120,7 @@ final class LedgerRoots {
     }
 
     /** The proof between two sizes of a ledger. It is not checked. */
-    ConsistencyProof consistency(LedgerId ledger, long from, long to) throws IOException {
+    public ConsistencyProof consistency(LedgerId ledger, long from, long to) throws IOException {
         if (server != null) {
             return server.execute(calls(ledger).consistency(from, to)).proof();
         }

@@ -1,0 +1,64 @@
+package io.blockdb.cli.verify;
+
+import io.blockdb.cli.check.LedgerRoots;
+import io.blockdb.db.RootClaim;
+import io.blockdb.db.VerifyReport;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
+import io.blockdb.proof.CheckpointVerifier.RetiredKeyPolicy;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.keys.KeyList;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Applies the ends of a key list to the kept checkpoints of {@code verify}. The engine knows only plain keys. */
+record KeyListCheck(LedgerRoots roots) implements RetiredKeyPolicy {
+    /** The report of a sound ledger, with a failure for each checkpoint that the list refuses. */
+    VerifyReport addTo(VerifyReport report, KeyList list, List<RootClaim> claims) throws IOException {
+        Keyring keyring = list.keyring(1).forThePast(this);
+        List<VerifyReport.Failure> failures = new ArrayList<>();
+        for (RootClaim claim : claims) {
+            try {
+                keyring.of(claim.checkpoint().origin().ledgerId()).verify(claim.checkpoint());
+            } catch (ProofException e) {
+                failures.add(new VerifyReport.Failure(
+                        claim.source(), 0, -1, "the key list refuses this checkpoint: " + e.reason()));
+            } catch (UncheckedIOException e) {
+                throw new IOException(
+                        "no damage was found, but a retired key has signed " + claim.source() + ", and "
+                                + e.getCause().getMessage(),
+                        e);
+            }
+        }
+        return failures.isEmpty()
+                ? report
+                : new VerifyReport(
+                        report.blocks(),
+                        report.entries(),
+                        report.bytes(),
+                        report.micros(),
+                        report.direct(),
+                        failures,
+                        0,
+                        List.of());
+    }
+
+    @Override
+    public boolean leadsTo(Checkpoint checkpoint, KeyEnd end) throws ProofException {
+        try {
+            end.verify(
+                    checkpoint, roots.consistency(checkpoint.origin().ledgerId(), checkpoint.treeSize(), end.size()));
+            return true;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void unproved(Checkpoint checkpoint, String reason) {
+        // Only its extension lines can be unproved here, and verify does not use them.
+    }
+}

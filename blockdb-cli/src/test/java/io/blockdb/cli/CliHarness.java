@@ -77,6 +77,10 @@ final class CliHarness {
         return this;
     }
 
+    String variable(String name) {
+        return environment.getOrDefault(name, "");
+    }
+
     CliHarness unset(String variable) {
         environment.remove(variable);
         return this;

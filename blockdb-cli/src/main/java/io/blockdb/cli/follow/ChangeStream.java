@@ -4,6 +4,7 @@ import io.blockdb.cli.output.Cancellation;
 import io.blockdb.cli.postgres.SqlSession;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -15,6 +16,13 @@ import org.postgresql.replication.PGReplicationStream;
 /**
  * The messages of a slot. A thread reads a little ahead, and keeps the connection alive while BlockDB is slow.
  *
+ * <p>Each status that it sends asks for a keepalive. So a sound connection is never silent, and the deadline of its socket
+ * finds a lost one.
+ *
+ * <p>PostgreSQL's shutdown waits until the stream has confirmed everything, or has ended. While BlockDB does not answer,
+ * the follower can do neither, so the reading thread ends the stream. It does so only for a shutdown: a slow step, such as
+ * a large truncation, must not cost the connection.
+ *
  * <p>Threading: one thread at a time.
  */
 final class ChangeStream implements AutoCloseable {
@@ -23,6 +31,9 @@ final class ChangeStream implements AutoCloseable {
     private static final long STATUS_MILLIS = 100;
     private static final long IDLE_PAUSE_MILLIS = 4;
 
+    /** After this time without a poll, the reader asks whether PostgreSQL is waiting to shut down. */
+    private static final Duration STALL_PERIOD = Duration.ofSeconds(3);
+
     private final SqlSession replication;
     private final PGReplicationStream stream;
     private final BlockingQueue<Queued> queue = new LinkedBlockingQueue<>();
@@ -30,6 +41,11 @@ final class ChangeStream implements AutoCloseable {
     private final Thread reader = new Thread(this::read, "blockdb-follow-stream");
     private volatile long confirmed;
     private volatile @Nullable Throwable failure;
+
+    /** Set by each poll, and cleared by the reader once in each period. */
+    private volatile boolean polled;
+
+    private final Interval stall = new Interval(STALL_PERIOD);
 
     /** When the reader last sent a status. */
     private long statusAt = System.nanoTime();
@@ -62,6 +78,9 @@ final class ChangeStream implements AutoCloseable {
     /** The next message, or null if none comes in this time. */
     @Nullable
     LogMessage poll(long millis) throws SQLException {
+        if (!polled) {
+            polled = true;
+        }
         if (freed > QUEUE_BYTES / 4 || queue.isEmpty()) {
             room.release(freed);
             freed = 0;
@@ -129,7 +148,18 @@ final class ChangeStream implements AutoCloseable {
             stream.setAppliedLSN(lsn);
             stream.forceUpdateStatus();
             statusAt = System.nanoTime();
+            if (stall.isDue()) {
+                giveWayToShutdown();
+            }
         }
+    }
+
+    private void giveWayToShutdown() throws SQLException {
+        if (!polled && replication.isServerStopping()) {
+            replication.abort();
+            throw new SQLException("the server is shutting down", Source.CONNECTION_FAILURE);
+        }
+        polled = false;
     }
 
     /** Cuts the connection, because an orderly end would first read the rest of a transaction into memory. */

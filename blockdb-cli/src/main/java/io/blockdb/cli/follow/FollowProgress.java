@@ -28,6 +28,9 @@ final class FollowProgress implements AutoCloseable {
     private long written;
     private boolean upToDate;
 
+    /** Whether the command confirms changes. Only then can commits wait for it. */
+    private boolean streaming;
+
     interface Condition {
         boolean holds() throws SQLException;
     }
@@ -66,6 +69,7 @@ final class FollowProgress implements AutoCloseable {
     /** @param backlogEnd the LSN from which on the follower is up to date */
     void showStreaming(Source source, TransactionAssembler assembler, long backlogEnd) throws SQLException {
         long lsn = assembler.position().lsn();
+        streaming = true;
         if (!upToDate && assembler.isRecognised() && lsn >= backlogEnd) {
             upToDate = true;
             note("the ledger is up to date, and follows new changes");
@@ -84,6 +88,9 @@ final class FollowProgress implements AutoCloseable {
     private boolean isDue(Source source) throws SQLException {
         if (slotPeriod.isDue()) {
             watchSlot(source);
+            if (streaming) {
+                source.requireAsynchronous();
+            }
         }
         return bar.due();
     }

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.replication.LogSequenceNumber;
 
-/** The followed PostgreSQL database: its connections, its identity and its slots. */
+/** The followed PostgreSQL database: its connections, its identity and its slots. Each connection has a deadline. */
 final class Source implements AutoCloseable {
 
     static final String CONNECTION_FAILURE = "08006";
@@ -25,6 +25,9 @@ final class Source implements AutoCloseable {
             SET bytea_output = hex; SET lc_monetary = 'C'; SET jit = off;
             SELECT set_config(name, '0', false) FROM pg_settings
             WHERE name IN ('lock_timeout', 'idle_session_timeout', 'transaction_timeout')""";
+
+    /** A name in synchronous_standby_names, with or without quotes. */
+    private static final Pattern STANDBY_NAME = Pattern.compile("\"((?:[^\"]|\"\")*+)\"|[^\\s,()]+");
 
     private final PostgresUrl url;
     private final SqlSession sql;
@@ -50,8 +53,8 @@ final class Source implements AutoCloseable {
 
     /** @param chosen null for the name of the database */
     Source(PostgresUrl url, @Nullable FollowerName chosen) throws SQLException {
-        this.url = url;
-        sql = new SqlSession(url, true);
+        this.url = url.withDeadline();
+        sql = new SqlSession(this.url, true);
         try {
             version = Integer.parseInt(sql.value("SHOW server_version_num")) / 10_000;
             if (version < VERSION_MIN) {
@@ -63,7 +66,7 @@ final class Source implements AutoCloseable {
             }
             moneyScale = Integer.parseInt(sql.value("SELECT scale(0::money::numeric)"));
             name = chosen != null ? chosen : FollowerName.ofDatabase(sql.value("SELECT current_database()"));
-            sql.execute(SETTINGS);
+            prepare(sql);
         } catch (SQLException | RuntimeException e) {
             sql.close();
             throw e;
@@ -109,15 +112,30 @@ final class Source implements AutoCloseable {
         }
     }
 
-    private static SqlSession open(PostgresUrl address) throws SQLException {
+    private SqlSession open(PostgresUrl address) throws SQLException {
         SqlSession session = new SqlSession(address, true);
         try {
-            session.execute(SETTINGS);
+            prepare(session);
             return session;
         } catch (SQLException e) {
             session.close();
             throw e;
         }
+    }
+
+    /** The shared lock only labels the session as one of this command, for {@link #endLostSessions}. */
+    private void prepare(SqlSession session) throws SQLException {
+        session.execute(SETTINGS + "; SELECT pg_advisory_lock_shared(" + url.owner() + ")");
+    }
+
+    /**
+     * Ends this command's other sessions. Behind a proxy, PostgreSQL may never learn that we gave up a silent connection.
+     * Its session would keep the follower's lock, the slot or a snapshot.
+     */
+    private void endLostSessions() throws SQLException {
+        sql.run("""
+                SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 1
+                    AND (classid::int8 << 32) | objid::int8 = ? AND pid <> pg_backend_pid()""", url.owner());
     }
 
     void requireSettings() throws SQLException {
@@ -128,17 +146,37 @@ final class Source implements AutoCloseable {
                     "Let an admin run this, and restart PostgreSQL",
                     "ALTER SYSTEM SET wal_level = logical;");
         }
-        if (sql.value("SHOW synchronous_standby_names").contains("*")) {
-            throw FollowException.refusal(
-                    "synchronous_standby_names has *, so commits could wait for the follower",
-                    "Let an admin name the standbys",
-                    "ALTER SYSTEM SET synchronous_standby_names = 'NAME, ...';",
-                    "SELECT pg_reload_conf();");
+        requireAsynchronous();
+    }
+
+    /**
+     * Refuses to be a synchronous standby. Commits would wait for the ledger, and would count as safe on a standby that
+     * cannot take over. An admin can change the setting at any time, so a running follower asks again and again.
+     */
+    void requireAsynchronous() throws SQLException {
+        List<String> settings = sql.run(
+                        "SELECT current_setting('synchronous_standby_names'), current_setting('application_name')")
+                .get(0);
+        for (Matcher standby = STANDBY_NAME.matcher(settings.get(0)); standby.find(); ) {
+            String listed = standby.group(1) == null
+                    ? standby.group()
+                    : standby.group(1).replace("\"\"", "\"");
+            if (listed.equals("*") || listed.equalsIgnoreCase(settings.get(1))) {
+                throw FollowException.refusal(
+                        "synchronous_standby_names has " + standby.group() + ", so commits could wait for the follower",
+                        "Let an admin name only the standbys",
+                        "ALTER SYSTEM SET synchronous_standby_names = 'NAME, ...';",
+                        "SELECT pg_reload_conf();");
+            }
         }
     }
 
-    /** Becomes the only follower of this name until the connection ends. Returns false if there is another. */
+    /**
+     * Becomes the only follower of this name until the connection ends. Returns false if there is another. Call it before
+     * any further connection is opened.
+     */
     boolean tryLock() throws SQLException {
+        endLostSessions();
         return holds("pg_try_advisory_lock(" + lockId() + ")");
     }
 

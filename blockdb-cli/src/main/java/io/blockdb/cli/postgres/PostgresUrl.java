@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.text.UsageException;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
+import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,9 +27,17 @@ public final class PostgresUrl {
             + "(?<hosts>(?:(?:[\\w.-]++|\\[[\\p{XDigit}:.]+])(?::\\d{1,5}+)?,?)++)"
             + "(?:/(?<database>[^/?@]*))?(?:\\?(?<query>\\w+=.*))?");
 
+    /** The longest silence of a connection, unless the parameter {@code socketTimeout} gives another. */
+    private static final int SILENCE_SECONDS = 30;
+
+    private static final Map<String, String> REPLICATION =
+            Map.of("replication", "database", "preferQueryMode", "simple", "assumeMinServerVersion", "10");
+
     private final String argument;
     private final String place;
     private final Properties properties = new Properties();
+    private final long owner;
+    private final int silenceSeconds;
 
     /**
      * Parses an address.
@@ -59,9 +69,13 @@ public final class PostgresUrl {
             }
         }
         place = url.group("hosts") + "/" + URLEncoder.encode(decode(url.group("database")), UTF_8);
+        owner = new SecureRandom().nextLong() & Long.MAX_VALUE;
+        silenceSeconds = 0;
     }
 
-    private PostgresUrl(PostgresUrl other, Map<String, String> more) {
+    private PostgresUrl(PostgresUrl other, Map<String, String> more, int silenceSeconds) {
+        this.silenceSeconds = silenceSeconds;
+        owner = other.owner;
         argument = other.argument;
         place = other.place;
         properties.putAll(other.properties);
@@ -70,8 +84,29 @@ public final class PostgresUrl {
 
     /** The same database, for connections that also take the commands of logical replication. */
     public PostgresUrl forReplication() {
-        return new PostgresUrl(
-                this, Map.of("replication", "database", "preferQueryMode", "simple", "assumeMinServerVersion", "10"));
+        return new PostgresUrl(this, REPLICATION, silenceSeconds);
+    }
+
+    /** The same database, for ordinary connections. */
+    PostgresUrl forQueries() {
+        PostgresUrl plain = new PostgresUrl(this, Map.of(), silenceSeconds);
+        plain.properties.remove("replication");
+        return plain;
+    }
+
+    /** The same database, for connections that fail when they fall silent. See {@link DeadlineSocket}. */
+    public PostgresUrl withDeadline() {
+        String given = properties.getProperty("socketTimeout", "0");
+        if (!given.matches("[0-9]{1,9}")) {
+            throw new UsageException(argument + ": expected a number of seconds for socketTimeout");
+        }
+        int seconds = Integer.parseInt(given);
+        return new PostgresUrl(this, Map.of(), seconds == 0 ? SILENCE_SECONDS : seconds);
+    }
+
+    /** A random number that tells the connections of one command from all others. Derived addresses share it. */
+    public long owner() {
+        return owner;
     }
 
     private void set(String name, String value) {
@@ -93,8 +128,17 @@ public final class PostgresUrl {
                 + " percent-encoded. Give the password in PGPASSWORD or ~/.pgpass");
     }
 
-    Connection connect() throws SQLException {
-        return new org.postgresql.Driver().connect("jdbc:postgresql://" + place, properties);
+    boolean hasDeadline() {
+        return silenceSeconds > 0;
+    }
+
+    /** @param serverWorks whether a silent connection may wait beyond its deadline */
+    Connection connect(BooleanSupplier serverWorks) throws SQLException {
+        String address = "jdbc:postgresql://" + place;
+        return hasDeadline()
+                ? DeadlineSocket.Factory.connect(
+                        address, properties, new DeadlineSocket.Deadline(silenceSeconds, serverWorks))
+                : new org.postgresql.Driver().connect(address, properties);
     }
 
     @Override

@@ -24,15 +24,26 @@ public final class SqlSession implements AutoCloseable {
 
     public static final int NAME_BYTES_MAX = 63;
     public static final String LOCK_NOT_AVAILABLE = "55P03";
+    private static final String CANNOT_CONNECT_NOW = "57P03";
 
+    private final PostgresUrl url;
     private final Connection connection;
+
+    /** The server's process, or an empty text if nobody may ask about it. The driver's login thread reads it. */
+    private volatile String process = "";
 
     public SqlSession(PostgresUrl url) throws SQLException {
         this(url, false);
     }
 
     public SqlSession(PostgresUrl url, boolean autoCommit) throws SQLException {
-        connection = url.connect();
+        this(url, autoCommit, url.hasDeadline());
+    }
+
+    /** @param patient whether a statement may outlast the deadline while the server works on it */
+    private SqlSession(PostgresUrl url, boolean autoCommit, boolean patient) throws SQLException {
+        this.url = url;
+        connection = url.connect(this::serverWorks);
         try {
             // No user's function may stand in for a built-in one, and no policy may hide a row. The keepalives free the
             // lock of a program whose machine has gone.
@@ -44,10 +55,37 @@ public final class SqlSession implements AutoCloseable {
             if (!encoding.equals("UTF8")) {
                 throw new SQLException("expected a database with the encoding UTF8, found " + encoding);
             }
+            if (patient) {
+                process = value("SELECT pg_backend_pid()");
+            }
             connection.setAutoCommit(autoCommit);
         } catch (SQLException e) {
             connection.close();
             throw e;
+        }
+    }
+
+    /** Whether the server's process computes or waits for a lock. If it waits for us, the bytes between us are lost. */
+    private boolean serverWorks() {
+        if (process.isEmpty()) {
+            return false;
+        }
+        try (SqlSession other = new SqlSession(url.forQueries(), true, false)) {
+            return !other.value("""
+                    SELECT 1 FROM pg_stat_activity WHERE pid = ?::int AND usename = session_user
+                        AND coalesce(wait_event_type, '') NOT IN ('Client', 'Activity')""", process).isEmpty();
+        } catch (SQLException unreachable) {
+            return false;
+        }
+    }
+
+    /** Whether the server refuses new connections because it shuts down. Any thread may ask. */
+    public boolean isServerStopping() {
+        try {
+            url.forQueries().connect(() -> false).close();
+            return false;
+        } catch (SQLException e) {
+            return CANNOT_CONNECT_NOW.equals(e.getSQLState());
         }
     }
 
@@ -152,6 +190,11 @@ public final class SqlSession implements AutoCloseable {
 
     /** The message of a failure without its details, which may quote values. */
     public static String message(SQLException failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof DeadlineSocket.SilenceException) {
+                return String.valueOf(cause.getMessage());
+            }
+        }
         ServerErrorMessage said = failure instanceof PSQLException known ? known.getServerErrorMessage() : null;
         return String.valueOf(said == null ? failure.getMessage() : said.getMessage());
     }

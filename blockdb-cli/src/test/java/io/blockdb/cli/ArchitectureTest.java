@@ -27,7 +27,7 @@ class ArchitectureTest {
 
     /** The packages, lowest first. Those of one layer do not know one another. */
     private static final List<List<String>> LAYERS = List.of(
-            List.of(".output", ".postgres"),
+            List.of(".output", ".postgres", ".follow.columns"),
             List.of(".backend"),
             List.of(".backend.remote"),
             List.of(".options"),
@@ -51,7 +51,8 @@ class ArchitectureTest {
     void theCommandLineUsesTheFaceOfTheEngine() {
         DescribedPredicate<JavaClass> allowed = resideInAnyPackage(
                 "java..",
-                "javax.net.ssl..",
+                "javax.net..",
+                "javax.crypto..",
                 "io.blockdb.cli..",
                 "io.blockdb.db",
                 "io.blockdb.service",

@@ -6,6 +6,7 @@ import io.blockdb.testing.Await;
 import io.blockdb.testing.Cable;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.sql.Connection;
@@ -21,7 +22,7 @@ class FollowConnectionTest extends FollowFixture {
     private static final String UP_TO_DATE = "up to date";
 
     private static Cable cable(int from, int to) throws IOException {
-        return new Cable(new InetSocketAddress("127.0.0.1", from), to);
+        return new Cable(new InetSocketAddress(InetAddress.getLoopbackAddress(), from), to);
     }
 
     /** The proxy keeps the old sessions open, so they also hold the follower's lock and its slot. */

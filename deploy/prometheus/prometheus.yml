@@ -5,6 +5,8 @@ global:
 
 rule_files:
   - blockdb-alerts.yml
+  # Needs a job that scrapes the metrics file of "blockdb-cli follow".
+  - blockdb-follow-alerts.yml
 
 scrape_configs:
   - job_name: blockdb

@@ -2,6 +2,7 @@ package io.blockdb.cli;
 
 import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.options.RootCommand;
+import io.blockdb.cli.options.SourceTimeResolver;
 import io.blockdb.cli.options.TypoSuggestions;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
@@ -103,6 +104,11 @@ public final class Cli {
         }
         line.setColorScheme(
                 CommandLine.Help.defaultColorScheme(session.style() == Style.COLOURED ? Ansi.ON : Ansi.OFF));
+        try {
+            SourceTimeResolver.resolve(parsed, (RootCommand) line.getCommand());
+        } catch (IOException | RuntimeException e) {
+            return fail(e, debug(line));
+        }
         return new CommandLine.RunLast().execute(parsed);
     }
 

@@ -29,7 +29,7 @@ class ArchitectureTest {
     private static final List<List<String>> LAYERS = List.of(
             List.of(".output", ".postgres", ".follow.columns"),
             List.of(".backend"),
-            List.of(".backend.remote"),
+            List.of(".backend.remote", ".follow.history"),
             List.of(".options"),
             List.of(".check", ".follow", ".definitions"),
             List.of(".prove", ".audit", ".verify"),

@@ -13,7 +13,6 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -48,11 +47,12 @@ class DeployedQueriesTest {
         assertTrue(calls > 3, file);
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"blockdb-alerts-test.yml", "blockdb-follow-alerts-test.yml"})
     @Tag("full")
-    void alertsFireWhenTheyShould() throws Exception {
+    void alertsFireWhenTheyShould(String file) throws Exception {
         Process promtool = new ProcessBuilder(
-                        Program.PROMTOOL.require(), "test", "rules", "src/test/prometheus/blockdb-alerts-test.yml")
+                        Program.PROMTOOL.require(), "test", "rules", "src/test/prometheus/" + file)
                 .redirectErrorStream(true)
                 .start();
         String said = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

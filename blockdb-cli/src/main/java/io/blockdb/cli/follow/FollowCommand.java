@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.follow.history.TransactionReport;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.options.SentenceCommand;
+import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.postgres.PostgresUrl;
@@ -15,12 +17,14 @@ import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -43,11 +47,12 @@ import picocli.CommandLine.Parameters;
 public final class FollowCommand extends SentenceCommand {
 
     @Parameters(
+            arity = "0..1",
             paramLabel = "SOURCE",
             description =
                     "postgresql://USER@HOST:PORT/DATABASE, with parameters of pgjdbc such as ?sslmode=verify-full."
                             + " The password comes from PGPASSWORD or ~/.pgpass.")
-    private String address;
+    private @Nullable String address;
 
     @Option(
             names = {"-t", "--table"},
@@ -84,14 +89,31 @@ public final class FollowCommand extends SentenceCommand {
                     "Stop following the named tables, or all. With the last one, drop the slot and the publication.")
     private boolean remove;
 
+    @Option(
+            names = "--show",
+            paramLabel = "XID",
+            description = "Print what the transaction with this id has changed. With --name, it needs no SOURCE.")
+    private @Nullable Long show;
+
+    @Option(
+            names = "--metrics-file",
+            paramLabel = "FILE",
+            description = "Write metrics for Prometheus to this file, every five seconds.")
+    private @Nullable Path metricsFile;
+
     @Override
     public Integer call() throws IOException {
-        PostgresUrl url = new PostgresUrl(address, "follow", "SOURCE", session().streams()::variable);
-        if ((check && remove) || ((check || remove) && (once || repair))) {
-            throw new UsageException("--check and --remove cannot be combined with each other, --once or --repair");
-        }
+        requireOneTask();
+        PostgresUrl url = address == null
+                ? null
+                : new PostgresUrl(address, "follow", "SOURCE", session().streams()::variable);
         boolean json = format() == OutputFormat.JSON;
         FollowerName chosen = name == null ? null : new FollowerName(name);
+        if (show != null) {
+            return show(show, url, chosen, json);
+        } else if (url == null) {
+            throw new UsageException("name the SOURCE, as in postgresql://USER@HOST:PORT/DATABASE");
+        }
         Map<TableName, Boolean> named = named();
         try {
             if (check) {
@@ -120,6 +142,47 @@ public final class FollowCommand extends SentenceCommand {
         }
     }
 
+    private void requireOneTask() {
+        if (Stream.of(check, remove, show != null, once || repair)
+                        .filter(given -> given)
+                        .count()
+                > 1) {
+            throw new UsageException(
+                    "--check, --show and --remove cannot be combined with each other, --once or --repair");
+        }
+    }
+
+    /** Reads only the ledger, so it also works when the source is gone. */
+    private int show(long xid, @Nullable PostgresUrl url, @Nullable FollowerName chosen, boolean json)
+            throws IOException {
+        if (xid < 0) {
+            throw new UsageException("--show: expected the id of a transaction, found " + xid);
+        }
+        FollowerName follower = chosen != null || url == null || url.database().isEmpty()
+                ? chosen
+                : FollowerName.ofDatabase(url.database());
+        if (follower == null) {
+            throw new UsageException("--show needs --name, or a SOURCE with its database");
+        }
+        TableName transactions = follower.transactions();
+        return database().reading(db -> {
+            TransactionReport report =
+                    new TransactionReport(db, transactions, xid, session().cancellation()::check);
+            if (report.isEmpty()) {
+                UnknownTable.refuse(db, transactions);
+                messages()
+                        .error("'" + transactions + "' has no transaction " + xid
+                                + ". It has changed no followed table, or has yet to arrive, or its record was erased");
+                return ExitCode.NO;
+            } else if (json) {
+                report.writeJson(out());
+            } else {
+                report.print(out(), session().style());
+            }
+            return ExitCode.DONE;
+        });
+    }
+
     private void print(JsonTree.Content fields) throws IOException {
         out().line(new String(JsonTree.write(fields), UTF_8));
     }
@@ -142,7 +205,7 @@ public final class FollowCommand extends SentenceCommand {
 
     private String follow(PostgresUrl url, @Nullable FollowerName chosen, Map<TableName, Boolean> named)
             throws IOException, SQLException {
-        try (FollowProgress progress = new FollowProgress(session(), "Following")) {
+        try (FollowProgress progress = new FollowProgress(session(), "Following", metricsFile)) {
             new Follower(server(), named, once, repair, progress).run(url, chosen);
             return "Recorded " + CountFormat.format(progress.written(), "change");
         }
@@ -150,7 +213,7 @@ public final class FollowCommand extends SentenceCommand {
 
     private CheckReport check(PostgresUrl url, @Nullable FollowerName chosen, Set<TableName> named)
             throws IOException, SQLException {
-        try (FollowProgress progress = new FollowProgress(session(), "Checking");
+        try (FollowProgress progress = new FollowProgress(session(), "Checking", null);
                 Source source = new Source(url, chosen)) {
             return new FollowCheck(source, server(), progress).run(named);
         }
@@ -158,7 +221,7 @@ public final class FollowCommand extends SentenceCommand {
 
     private String remove(PostgresUrl url, @Nullable FollowerName chosen, Set<TableName> named)
             throws IOException, SQLException {
-        try (FollowProgress progress = new FollowProgress(session(), "Removing");
+        try (FollowProgress progress = new FollowProgress(session(), "Removing", null);
                 Source source = new Source(url, chosen)) {
             return new FollowRemoval(source, server(), progress).run(named);
         }

@@ -2,15 +2,20 @@ package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** What a follower tells its user: a status line, what it waits for, and when its slot endangers the source. */
 final class FollowProgress implements AutoCloseable {
@@ -19,13 +24,12 @@ final class FollowProgress implements AutoCloseable {
 
     private final CliSession session;
     private final ProgressBar bar;
+    private final FollowMetrics metrics;
     private final Interval slotPeriod = new Interval(Duration.ofSeconds(1));
     private final Interval warningPeriod = new Interval(Duration.ofMinutes(1));
     private final Set<String> warnedOnce = new HashSet<>();
     private final Set<String> warnedLately = new HashSet<>();
     private String retention = "";
-    private long endOfLog;
-    private long written;
     private boolean upToDate;
 
     /** Whether the command confirms changes. Only then can commits wait for it. */
@@ -35,18 +39,35 @@ final class FollowProgress implements AutoCloseable {
         boolean holds() throws SQLException;
     }
 
-    FollowProgress(CliSession session, String title) {
+    /** @param metricsFile null for none */
+    FollowProgress(CliSession session, String title, @Nullable Path metricsFile) {
+        metrics = new FollowMetrics(metricsFile, InstantSource.system());
         this.session = session;
         this.bar = new ProgressBar(session, title, true);
     }
 
     void wrote(int rows) {
-        written += rows;
+        metrics.wrote(rows);
+        beat();
+    }
+
+    /** Counts rows that were written with a mark. */
+    void marked(int rows) {
+        metrics.marked(rows);
+    }
+
+    /** Shows that the follower is alive. Metrics that cannot be written must not stop the recording. */
+    private void beat() {
         session.cancellation().check();
+        try {
+            metrics.writeIfDue();
+        } catch (IOException e) {
+            warn("metrics", "cannot write the metrics: " + ErrorReport.text(e));
+        }
     }
 
     long written() {
-        return written;
+        return metrics.changes();
     }
 
     void showBacklog(long changes) {
@@ -74,14 +95,12 @@ final class FollowProgress implements AutoCloseable {
             upToDate = true;
             note("the ledger is up to date, and follows new changes");
         }
-        // The end of the log is up to a second old, so a follower that keeps pace has passed it.
-        long behind = Math.max(0, endOfLog - lsn);
+        if (assembler.isRecognised()) {
+            metrics.reached(lsn, assembler.pendingSince());
+        }
         if (isDue(source)) {
-            long committed = assembler.pendingSince();
-            long millis =
-                    behind == 0 || committed == 0 ? 0 : Math.max(0, System.currentTimeMillis() - committed / 1_000);
-            bar.show("lag " + millis / 1_000 + " s (" + Sizes.format(behind) + "), "
-                    + CountFormat.format(written, "change") + retention);
+            bar.show("lag " + metrics.lagSeconds() + " s (" + Sizes.format(metrics.lagBytes()) + "), "
+                    + CountFormat.format(written(), "change") + retention);
         }
     }
 
@@ -97,8 +116,9 @@ final class FollowProgress implements AutoCloseable {
 
     /** Warns of retained WAL. The query also notices a shutdown of PostgreSQL, which would wait for the stream. */
     void watchSlot(Source source) throws SQLException {
-        endOfLog = source.endOfLog();
         Source.Slot slot = source.slot();
+        metrics.sawSource(source.name(), source.endOfLog(), slot);
+        beat();
         if (slot == null || slot.lost()) {
             return;
         }
@@ -180,11 +200,17 @@ final class FollowProgress implements AutoCloseable {
 
     /** Waits, unless the user cancels the command. */
     void pause(long millis) {
+        beat();
         session.cancellation().pause(TimeUnit.MILLISECONDS.toNanos(millis));
     }
 
     @Override
     public void close() {
+        try {
+            metrics.write();
+        } catch (IOException e) {
+            warn("metrics", "cannot write the metrics: " + ErrorReport.text(e));
+        }
         bar.close();
     }
 }

@@ -1,6 +1,7 @@
 package io.blockdb.cli.options;
 
 import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.follow.history.SourceTime;
 import io.blockdb.client.AsOf;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Moment;
@@ -18,21 +19,33 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * The value of {@code --at}: the height of a block, a time or date, or a cut of shards.
+ * The value of {@code --at}: the height of a block, a time or date, a cut of shards, or a time of a followed source.
  *
  * @param moment the height, or microseconds since the Unix epoch
  * @param cut a cut of several shards. If it is not null, it replaces the height
  * @param sinceExpired whether the entries show that have expired since
+ * @param source a time of a followed source. No command sees one, because {@link SourceTimeResolver} replaces it first
  */
 public record AtOption(
-        boolean isTime, long moment, @Nullable Cut cut, boolean sinceExpired) {
+        boolean isTime,
+        long moment,
+        @Nullable Cut cut,
+        boolean sinceExpired,
+        @Nullable SourceTime source) {
     /** In place of a time: the date of today was given. */
     private static final long PRESENT = Long.MAX_VALUE;
+
+    AtOption(boolean isTime, long moment, @Nullable Cut cut, boolean sinceExpired) {
+        this(isTime, moment, cut, sinceExpired, null);
+    }
 
     /** Reads the value. */
     public static final class Converter implements ITypeConverter<AtOption> {
         @Override
         public AtOption convert(String text) {
+            if (text.startsWith("source:")) {
+                return ofSource(text.substring("source:".length()));
+            }
             if (text.matches("(0?[1-9]|[12][0-9]|3[01])\\.(0?[1-9]|[12][0-9]|3[01])\\.(19|20)[0-9]{2}")) {
                 throw new TypeConversionException("'" + text + "' looks like a date: write it like 2026-06-30."
                         + " If it is a cut of three shards, put a 0 before its last height");
@@ -52,6 +65,20 @@ public record AtOption(
                         "'" + text + "' is neither the height of a block nor a time such as 2026-06-30T23:59:59Z");
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException(e.getMessage());
+            }
+        }
+
+        /** Reads TIME or NAME:TIME. A time has a dash before its first colon, and a follower's name has none. */
+        private static AtOption ofSource(String text) {
+            int colon = text.matches("\\w+:.*") ? text.indexOf(':') : -1;
+            try {
+                Long time = ReadPoint.NOW
+                        .time(text.substring(colon + 1), LocalDate.now(ZoneOffset.UTC))
+                        .micros();
+                String follower = text.substring(0, Math.max(0, colon));
+                return new AtOption(false, 0, null, false, new SourceTime(follower, time == null ? PRESENT : time));
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException("after source:, " + e.getMessage());
             }
         }
     }

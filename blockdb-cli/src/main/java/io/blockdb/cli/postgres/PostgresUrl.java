@@ -104,6 +104,11 @@ public final class PostgresUrl {
         return new PostgresUrl(this, Map.of(), seconds == 0 ? SILENCE_SECONDS : seconds);
     }
 
+    /** The name of the database; empty if the address leaves it to the server. */
+    public String database() {
+        return URLDecoder.decode(place.substring(place.indexOf('/') + 1), UTF_8);
+    }
+
     /** A random number that tells the connections of one command from all others. Derived addresses share it. */
     public long owner() {
         return owner;

@@ -1,0 +1,168 @@
+package io.blockdb.cli.follow.history;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Query;
+import io.blockdb.db.RecordChange;
+import io.blockdb.db.Revision;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.SearchResultPage;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One part of a source's transaction: its record, and the entries that the same batch wrote.
+ *
+ * <p>The record names only keys. A batch has no key twice, and has its rows before its records. So the part's entry of a key is
+ * the last one before the record. With shards, sequences cannot be compared, but each batch has a moment of its own.
+ */
+final class RecordedPart {
+
+    private static final int HISTORY_BYTES = 16 << 20;
+
+    private final Database db;
+    private final Entry entry;
+    private final byte[] json;
+    private final Boundary boundary;
+
+    /** A value that a record had; its bytes are null if it was erased. */
+    record Value(byte @Nullable [] bytes) {}
+
+    /** What the part did to a record. A value is null where the record was absent. */
+    record Row(
+            TableName table,
+            String key,
+            long sequence,
+            @Nullable Value before,
+            @Nullable Value after) {}
+
+    interface RowHandler {
+        void accept(Row row) throws IOException;
+    }
+
+    /** @param key one that {@link #keysOf} has returned */
+    RecordedPart(Database db, TableName transactions, byte[] key) throws IOException {
+        this.db = db;
+        Entry found = db.now().get(transactions, key, EntryDetail.AUTHOR);
+        byte[] value = found == null ? null : found.revision().value();
+        if (found == null || value == null) {
+            throw new IOException("the record " + new String(key, UTF_8) + " has just been erased");
+        }
+        entry = found;
+        json = value;
+        Cut now = db.now().cut();
+        boundary = now.hasShards()
+                ? Boundary.find(
+                        db,
+                        now,
+                        found.requirePlace().timestamp(),
+                        moment -> moment.get(transactions, key, EntryDetail.VALUE) != null)
+                : Boundary.at(found.requirePlace().height());
+    }
+
+    /** The keys of the records of all transactions with an id, in the order of the log. PostgreSQL reuses ids. */
+    static List<byte[]> keysOf(Moment moment, TableName transactions, long xid, Runnable goingOn) throws IOException {
+        List<byte[]> keys = new ArrayList<>();
+        Query query = Query.of(transactions).where("xid = " + xid).limit(1_000);
+        byte[] next = null;
+        do {
+            SearchResultPage page = moment.find(query.after(next), EntryDetail.KEY, goingOn);
+            page.hits().forEach(hit -> keys.add(hit.key()));
+            next = page.next();
+        } while (next != null);
+        keys.sort(Arrays::compareUnsigned);
+        return keys;
+    }
+
+    String key() {
+        return new String(entry.revision().key(), UTF_8);
+    }
+
+    byte[] json() {
+        return json;
+    }
+
+    /** The author as the ledger has it, with a mark if there is one. */
+    Entry.Author author() {
+        return Objects.requireNonNullElse(entry.author(), new Entry.Author("", null));
+    }
+
+    String describeAuthor() {
+        return Author.parse(author().id()).describe(author().name());
+    }
+
+    /** Reads one row at a time. */
+    void forEachRow(RowHandler handler) throws IOException {
+        ResponseFields rows = ResponseFields.parse(json).object("rows");
+        Moment after = Boundary.read(db, boundary.after());
+        for (String table : rows.asMap().keySet()) {
+            for (String key : rows.items(table, String.class)) {
+                handler.accept(row(after, TableName.of(table), key));
+            }
+        }
+    }
+
+    private Row row(Moment after, TableName table, String key) throws IOException {
+        byte[] bytes = key.getBytes(UTF_8);
+        Cut before = boundary.before();
+        List<RecordChange> changes = after.diff(
+                        before == null ? null : ReadPoint.NOW.cut(before),
+                        DiffQuery.of(table).range(KeyRange.between(bytes, Arrays.copyOf(bytes, bytes.length + 1))))
+                .page()
+                .changes();
+        if (changes.size() == 1 && changes.get(0).eventCount() == 1) {
+            RecordChange change = changes.get(0);
+            return new Row(
+                    table, key, change.events().get(0).sequence(), value(change.before()), value(change.after()));
+        }
+        if (boundary.after().hasShards()) {
+            throw new IOException(
+                    "the shards' clocks do not tell this transaction from its neighbours. See 'history' of"
+                            + " the key " + key + " in table '" + table + "'");
+        }
+        return fromHistory(after, table, key);
+    }
+
+    /** The block has further entries of the key. */
+    private Row fromHistory(Moment after, TableName table, String key) throws IOException {
+        Revision earlier = null;
+        Revision own = null;
+        for (long from = 0; from >= 0; ) {
+            Moment.History page = after.history(table, key.getBytes(UTF_8), from, Integer.MAX_VALUE, HISTORY_BYTES);
+            for (Entry each : page.revisions()) {
+                if (each.revision().sequence() < entry.revision().sequence()) {
+                    earlier = own;
+                    own = each.revision();
+                }
+            }
+            from = page.next();
+        }
+        if (own == null) {
+            throw new IOException("the record " + key() + " names the key " + key + " in table '" + table
+                    + "', but the ledger has no such entry: somebody else has written that record");
+        }
+        return new Row(table, key, own.sequence(), value(earlier), value(own));
+    }
+
+    private static @Nullable Value value(RecordChange.@Nullable Value value) {
+        return value == null ? null : new Value(value.bytes());
+    }
+
+    private static @Nullable Value value(@Nullable Revision revision) {
+        return revision == null || revision.state() == Revision.State.DELETED ? null : new Value(revision.value());
+    }
+}

@@ -1,0 +1,90 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.blockdb.testing.Ports;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Reads a follower's records by transaction, and by the time of the source. */
+class FollowReadingTest extends FollowFixture {
+
+    /** Commits statements under a user's name, and returns the transaction's id. */
+    private String commit(String user, String statements) throws SQLException {
+        query("BEGIN; SELECT pg_logical_emit_message(true, 'blockdb', '{\"user\":\"" + user + "\"}'); " + statements);
+        String xid = query("SELECT pg_current_xact_id()");
+        query("COMMIT");
+        return xid;
+    }
+
+    /** The output without times and sequence numbers. */
+    private String show(String xid) {
+        return follow("--show " + xid)
+                .done()
+                .replaceAll(", (committed [^,\n]+|entry \\d+|through an unnamed program)", "");
+    }
+
+    private void useShards() throws Exception {
+        stopServer();
+        serve("shards", Map.of("server.port", Integer.toString(Ports.reserveForMember()), "cluster.shards", "3"));
+    }
+
+    @Test
+    void aTransactionIsShownAcrossItsTables() throws Exception {
+        query("CREATE TABLE u (id int PRIMARY KEY, n numeric)");
+        sync("t", "u");
+        // A backlog shares blocks, in which the same key has several entries.
+        List<String> ids = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            ids.add(commit("ann", "UPDATE t SET v = 'v" + i + "' WHERE id = 1"));
+        }
+        String both = commit(
+                "bob", "UPDATE t SET v = 'x' WHERE id = 1; DELETE FROM t WHERE id = 2; INSERT INTO u VALUES (7, 1.50)");
+        commit("bob", "UPDATE t SET v = 'other' WHERE id = 3");
+        commit("bob", "UPDATE t SET v = 'later' WHERE id = 1");
+        says(1, "has no transaction " + both, follow("--show " + both));
+        sync("t", "u");
+        assertEquals("transaction " + both + """
+                , by bob
+                context: {"user":"bob"}
+                @@ changed public.t 1
+                -v: "v11"
+                +v: "x"
+                @@ deleted public.t 2
+                -{"id":2,"v":"b"}
+                @@ added public.u 7
+                +{"id":7,"n":1.50}
+                """, show(both));
+        for (int i = 1; i < ids.size(); i++) {
+            has("-v: \"v" + (i - 1) + "\"\n+v: \"v" + i + "\"\n", show(ids.get(i)));
+        }
+        erase("public.u", "7");
+        has("@@ added public.u 7\n+(erased)\n", show(Long.toString(Long.parseLong(both) + (5L << 32))));
+        has(
+                "\"before\":{\"id\":2,\"v\":\"b\"},\"after\":null}",
+                cli.run("follow", "--name", "postgres", "--show", both, "-o", "json")
+                        .done());
+        says(3, "other_transactions", follow("--show 1 --name other"));
+    }
+
+    @Test
+    void thePartsOfATransactionAreShownInOrder() throws Exception {
+        sync("t");
+        String xid = commit("ann", "INSERT INTO t VALUES (4, 'brief'); DELETE FROM t WHERE id = 4");
+        sync("t");
+        String shown = show(xid).replaceAll("(context|transaction \\d+).*?(part \\d|\n)", "$2");
+        has("part 1, by ann\n\n@@ added public.t 4\n+{\"id\":4,\"v\":\"brief\"}\n\npart 2", shown);
+        has("@@ deleted public.t 4\n", shown);
+    }
+
+    @Test
+    @Tag("full")
+    void bothWorkWithShards() throws Exception {
+        useShards();
+        aTransactionIsShownAcrossItsTables();
+    }
+}

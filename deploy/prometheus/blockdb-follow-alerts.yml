@@ -1,0 +1,44 @@
+# Alerts for "blockdb-cli follow --metrics-file", whose file the textfile collector of the node exporter reads.
+# docs/follow-reference.md describes the metrics. Give each follower its own name. A second process of the same name is
+# a spare that waits, so the better of the two counts.
+groups:
+  - name: blockdb-follow
+    rules:
+      - alert: BlockDBFollowerStopped
+        # The past week counts, so the alert also fires when the file or its machine has gone.
+        expr: time() - max by (follower) (max_over_time(blockdb_follow_updated_timestamp_seconds[7d])) > 300
+        labels:
+          severity: critical
+        annotations:
+          summary: "The follower {{ $labels.follower }} has stopped or hangs"
+          description: "PostgreSQL keeps its log meanwhile. The follower's last messages give the cause."
+
+      - alert: BlockDBFollowerBehind
+        expr: min by (follower) (blockdb_follow_lag_seconds and time() - blockdb_follow_updated_timestamp_seconds <= 300) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The follower {{ $labels.follower }} is more than five minutes behind"
+          description: "It is too slow, or cannot reach PostgreSQL or BlockDB. See 'blockdb-cli follow --status'."
+
+      - alert: BlockDBFollowerRetainsLog
+        # Half of max_slot_wal_keep_size, or 1 GiB without that limit: where the follower itself warns.
+        expr: >
+          blockdb_follow_retained_bytes > blockdb_follow_slot_room_bytes
+          or (blockdb_follow_retained_bytes > 1024 ^ 3 unless blockdb_follow_slot_room_bytes)
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "PostgreSQL keeps much log for the follower {{ $labels.follower }}"
+          description: "Its disk fills up, or it gives up the slot. Let the follower catch up, and end long transactions."
+
+      - alert: BlockDBFollowerNeedsOperator
+        expr: blockdb_follow_waiting_tables > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The follower {{ $labels.follower }} has tables that wait for a person"
+          description: "'blockdb-cli follow --status' names them, and says what to do."

@@ -132,7 +132,9 @@ class FollowOperationTest extends FollowFixture {
         says(0, "Recorded 5", asBob.apply("--once"));
         says(0, "", cli.set("BLOCKDB_TOKEN", tokens.get(1)).run("put", "2", "{\"v\":\"foreign\"}", "-t", "public.t"));
         query("UPDATE t SET id = id");
-        says(0, "repaired 1 row", asBob.apply("--once"));
+        says(0, "the log did not determine every row", asBob.apply("--once"));
+        cli.set("BLOCKDB_TOKEN", tokens.get(1));
+        says(0, "not in the log", cli.run("history", "2", "-t", "public.t"));
         says(0, "✓", asBob.apply("--check"));
         mend("DROP PUBLICATION", asBob.apply("--remove"));
         assertEquals("", query(LEFT_BEHIND));
@@ -155,7 +157,7 @@ class FollowOperationTest extends FollowFixture {
                   extra: table 'public.t', key '25'
                 """, follow("--check"));
         says(1, "\"changed\":1,\"missing\":1,\"extra\":1", follow("--check -o json"));
-        says(1, "its publication was altered", follow("--once"));
+        says(1, "publication was altered", follow("--once"));
         says(0, "repaired 3 rows", follow("--once --repair"));
         says(0, "Recorded repair at", follow("--check"));
     }
@@ -187,10 +189,13 @@ class FollowOperationTest extends FollowFixture {
                 + (version() < 18 ? ")" : ", publish_generated_columns = stored)"));
         assertGap("was dropped");
         query("DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t VALUES (8, 'h')");
-        assertGap("was replaced");
+        sync("t");
+        has("was replaced", recorded("gap"));
+        query("ALTER PUBLICATION " + SLOT + " DROP TABLE t");
+        assertGap("was taken out of the publication");
         query("ALTER TABLE t DROP CONSTRAINT t_pkey");
         mend("PostgreSQL may refuse its updates", follow("--once"));
-        assertGap("was redefined");
+        sync("t");
         says(0, "Recorded gap at", follow("--check"));
         stopServer();
         serve("other", Map.of());

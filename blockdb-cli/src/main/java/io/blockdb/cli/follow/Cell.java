@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.proof.Sha256;
 import java.security.MessageDigest;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One column of a row, as PostgreSQL has sent it.
@@ -29,6 +30,16 @@ record Cell(Kind kind, String text) {
         return length > RowFormat.VALUE_BYTES_MAX
                 ? new Cell(Kind.HASHED, digest(utf8, from, length))
                 : new Cell(Kind.TEXT, new String(utf8, from, length, UTF_8));
+    }
+
+    static Cell of(@Nullable String text) {
+        if (text == null) {
+            return NULL;
+        } else if (text.length() <= RowFormat.VALUE_BYTES_MAX / 3) {
+            return new Cell(Kind.TEXT, text);
+        }
+        byte[] utf8 = text.getBytes(UTF_8);
+        return of(utf8, 0, utf8.length);
     }
 
     /** The JSON that replaces the text in a record that would be too large. */

@@ -1,6 +1,7 @@
 package io.blockdb.cli.follow;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.TableName;
 import io.blockdb.cli.follow.TableComparison.Outcome;
 import io.blockdb.cli.output.Output;
 import io.blockdb.text.CountFormat;
@@ -12,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The result of a check: what differs, and what it could not compare. */
@@ -23,9 +23,9 @@ final class CheckReport {
 
     private final Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
     private final Map<RowKey, Outcome> listed = new LinkedHashMap<>();
-    private final List<String> gaps = new ArrayList<>();
+    private final List<String> gaps;
     private final FollowState state;
-    private final List<SourceTable> tables;
+    private final Map<TableName, SourceTable> tables;
     private final long lsn;
     private final long fromLog;
     private final long lastCommit;
@@ -33,17 +33,15 @@ final class CheckReport {
     private boolean caughtUp;
 
     /** @param overlay has the changes that were only in PostgreSQL's log */
-    CheckReport(FollowState state, List<SourceTable> tables, long lsn, LedgerOverlay overlay, boolean running) {
-        this.state = state;
+    CheckReport(
+            Map<TableName, SourceTable> tables, List<String> gaps, long lsn, LedgerOverlay overlay, boolean running) {
+        state = overlay.state();
         this.tables = tables;
+        this.gaps = gaps;
         this.lsn = lsn;
         fromLog = overlay.changes();
         lastCommit = overlay.lastCommit();
         this.running = running;
-        tables.stream()
-                .map(table -> FollowSetup.gap(state.table(table.name()), table))
-                .filter(Objects::nonNull)
-                .forEach(gaps::add);
     }
 
     void add(Outcome outcome, RowKey key) {
@@ -87,8 +85,9 @@ final class CheckReport {
             remarks.add("The check took " + CountFormat.format(fromLog, "change") + " from PostgreSQL's log"
                     + (running ? ". The follower makes no progress" : ". The follower is not running"));
         }
-        state.awaitingComparison(tables)
-                .forEach(table -> remarks.add("The follower has yet to compare " + table.name()));
+        state.doubted().stream()
+                .filter(tables::containsKey)
+                .forEach(name -> remarks.add("The follower has yet to compare " + name));
         if (hasChangedEvent()) {
             remarks.add("No repair changes an event. Insert it again under a new key, and then delete the old row");
         }
@@ -106,9 +105,9 @@ final class CheckReport {
     private List<String> unchecked() {
         List<String> parts = new ArrayList<>();
         state.followed().stream()
-                .filter(name -> tables.stream().noneMatch(table -> table.name().equals(name)))
+                .filter(name -> !tables.containsKey(name))
                 .forEach(name -> parts.add("the table " + name));
-        tables.stream()
+        tables.values().stream()
                 .filter(table -> !table.omitted().isEmpty())
                 .forEach(table -> parts.add("the generated columns " + table.omitted() + " of " + table.name()));
         if (count(Outcome.DELETED_EVENT) > 0) {

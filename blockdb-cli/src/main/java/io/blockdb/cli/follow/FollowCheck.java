@@ -2,6 +2,7 @@ package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.follow.columns.HashSecret;
 import io.blockdb.cli.postgres.SqlSession;
 import io.blockdb.service.Moment;
 import io.blockdb.text.UsageException;
@@ -10,11 +11,18 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Compares every row with its record at one LSN, whether or not the follower runs. It writes nothing. */
-record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress) {
+/**
+ * Compares every row with its record at one LSN, whether or not the follower runs. It writes nothing, and locks a table only
+ * for one chunk at a time.
+ */
+record FollowCheck(Source source, RemoteDatabase server, HashSecret secret, FollowProgress progress) {
 
     /** Long enough for a running follower to notice a changed table. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -23,18 +31,23 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
     CheckReport run(Set<TableName> named) throws IOException, SQLException {
         for (Interval patience = new Interval(PATIENCE); ; progress.pause(500)) {
             boolean last = patience.isDue();
-            Position position = position(LedgerTables.fixedMoment(server));
-            List<TableName> followed = position.state().followed();
-            requireFollowed(named, followed);
+            Moment moment = LedgerTables.fixedMoment(server);
+            Position position = position(moment);
             source.requireHistory(source.identity(), position);
             source.requireSlot(source.name().inSource(), Long.MAX_VALUE);
             new Publication(source).requireSame(position.state());
-            List<SourceTable> tables = new SourceCatalog(source).read(named.isEmpty() ? followed : named);
-            if (!last && !position.state().awaitingComparison(tables).isEmpty() && source.isFollowerRunning()) {
+            LedgerOverlay overlay = overlay(moment, position);
+            StampWatcher watcher = new StampWatcher(source, overlay, progress, false);
+            watcher.readAll();
+            List<TableName> wanted =
+                    named.isEmpty() ? overlay.state().followed() : findFollowed(source, overlay.state(), named);
+            boolean pending = overlay.state().select(FollowCheck::isBeingCompared).stream()
+                    .anyMatch(wanted::contains);
+            if (!last && pending && source.isFollowerRunning()) {
                 progress.warnOnce("waiting for the follower to compare a table");
                 continue;
             }
-            CheckReport report = attempt(tables);
+            CheckReport report = attempt(wanted);
             if (report != null) {
                 awaitFollower(report);
                 return report;
@@ -45,12 +58,23 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
         }
     }
 
+    private static boolean isBeingCompared(TableState table) {
+        return table.doubt() != null && table.doubt().halt().isEmpty();
+    }
+
+    private LedgerOverlay overlay(Moment moment, Position position) throws IOException, SQLException {
+        FollowState state = position.state();
+        state.followed().forEach(name -> state.table(name).choice().requireSecret(secret, name));
+        return new LedgerOverlay(
+                server, moment, state.legacy() ? position.with(Takeover.convert(source, state)) : position);
+    }
+
     /** Waits for the changes that were taken from the log, as long as a follower makes progress. */
     private void awaitFollower(CheckReport report) throws IOException, SQLException {
         Interval patience = new Interval(PATIENCE);
         for (Position seen = null; report.isBehind(); progress.pause(100)) {
             boolean running = source.isFollowerRunning();
-            Position position = position(server.now());
+            Position position = position(LedgerTables.fixedMoment(server));
             report.ledgerReached(position);
             if (!running || (position.equals(seen) && patience.isDue())) {
                 return;
@@ -61,12 +85,22 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
         }
     }
 
-    static void requireFollowed(Set<TableName> named, Collection<TableName> followed) {
-        for (TableName name : named) {
-            if (!followed.contains(name)) {
-                throw new UsageException(name + " is not followed; the follower has " + followed);
-            }
+    /** The ledger's names of tables that a user has named, perhaps by a new name that the follower has not seen yet. */
+    static List<TableName> findFollowed(Source source, FollowState state, Collection<TableName> named)
+            throws SQLException {
+        Map<String, Long> oids = new SourceCatalog(source)
+                .resolve(named.stream().map(TableName::toString).toList());
+        Set<TableName> found = new TreeSet<>();
+        for (TableName given : named) {
+            Long oid = oids.get(given.toString());
+            found.add(Optional.ofNullable(state.find(given))
+                    .or(() -> state.followed().stream()
+                            .filter(name -> oid != null && state.table(name).oid() == oid)
+                            .findFirst())
+                    .orElseThrow(() ->
+                            new UsageException(given + " is not followed; the follower has " + state.followed())));
         }
+        return List.copyOf(found);
     }
 
     private Position position(Moment moment) throws IOException {
@@ -79,7 +113,7 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
     }
 
     /** The order matters: the slot's copy is not after the ledger's position, which is not after the snapshot. */
-    private @Nullable CheckReport attempt(List<SourceTable> tables) throws IOException, SQLException {
+    private @Nullable CheckReport attempt(List<TableName> wanted) throws IOException, SQLException {
         try (SqlSession replication = source.connectForReplication()) {
             String slot = Source.temporarySlotName();
             replication.execute("SELECT pg_copy_logical_replication_slot('"
@@ -87,35 +121,83 @@ record FollowCheck(Source source, RemoteDatabase server, FollowProgress progress
             Moment moment = LedgerTables.fixedMoment(server);
             Position position = position(moment);
             long slotLsn = source.requireSlot(slot, position.lsn());
-            try (SourceSnapshot snapshot = new SourceSnapshot(source, false, progress)) {
-                if (!snapshot.lock(tables)) {
-                    return null;
+            LedgerOverlay overlay = overlay(moment, position);
+            StampWatcher watcher = new StampWatcher(source, overlay, progress, false);
+            watcher.readAll();
+            // These stamps are from before the snapshot. If they still hold after the last chunk, they are the
+            // snapshot's.
+            Map<TableName, SourceTable> tables = new TreeMap<>();
+            for (TableName name : overlay.state().followed()) {
+                SourceTable table = watcher.found(name);
+                if (table != null && wanted.contains(name)) {
+                    if (table.problem() != null) {
+                        throw table.problem();
+                    }
+                    tables.put(name, table);
                 }
-                LedgerOverlay overlay = new LedgerOverlay(server, moment);
+            }
+            try (SourceSnapshot snapshot = new SourceSnapshot(source, progress)) {
                 TransactionAssembler assembler =
-                        new TransactionAssembler(source, tables, overlay, position, slotLsn, snapshot.lsn());
+                        new TransactionAssembler(source, watcher, overlay, secret, slotLsn, snapshot.lsn());
                 try (ChangeStream stream = new ChangeStream(replication, slot, source.name())) {
                     while (!assembler.isDone()) {
-                        LogMessage message = stream.poll(100);
-                        if (message != null) {
-                            assembler.accept(message);
-                        }
+                        assembler.advance(stream, 100);
                         progress.showBacklog(overlay.changes());
                     }
                 }
-                FollowState state = assembler.position().state();
                 CheckReport report =
-                        new CheckReport(state, tables, snapshot.lsn(), overlay, source.isFollowerRunning());
-                for (SourceTable table : tables) {
-                    new TableComparison(source, snapshot, overlay, progress)
-                            .run(
-                                    table,
-                                    state.table(table.name()).events(),
-                                    (outcome, key, value, stored) -> report.add(outcome, key));
+                        new CheckReport(tables, watcher.gaps(), snapshot.lsn(), overlay, source.isFollowerRunning());
+                for (Map.Entry<TableName, SourceTable> table : tables.entrySet()) {
+                    if (!compare(table.getKey(), table.getValue(), snapshot, overlay, report)) {
+                        return null;
+                    }
                 }
-                // The lock does not keep a partition from being attached.
-                return new SourceCatalog(source).isCurrent(tables) ? report : null;
+                return report;
             }
         }
+    }
+
+    /** Returns false if the table was migrated meanwhile, or stays locked. A rewritten one looks empty to the snapshot. */
+    private boolean compare(
+            TableName name, SourceTable table, SourceSnapshot snapshot, LedgerOverlay overlay, CheckReport report)
+            throws IOException, SQLException {
+        TableState state = overlay.state().table(name);
+        TableComparison comparison = new TableComparison(overlay, name, state.events());
+        ChunkReader reader = new ChunkReader(source, secret, snapshot.name());
+        KeySet present = new KeySet();
+        Interval patience = new Interval(PATIENCE);
+        long done = 0;
+        for (ChunkReader.Chunk chunk = null; chunk == null || !chunk.last(); ) {
+            chunk = reader.read(table, state.choice());
+            SourceTable now = new SourceCatalog(source)
+                    .read(List.of(table.oid()))
+                    .tables()
+                    .get(table.oid());
+            if (now == null || !now.stamp().equals(table.stamp()) || !now.name().equals(table.name())) {
+                return false;
+            } else if (chunk == null) {
+                if (patience.isDue()) {
+                    return false;
+                }
+                progress.pause(300);
+                continue;
+            }
+            Map<RowKey, List<Cell>> rows = comparison.keyed(chunk);
+            for (RowKey key : rows.keySet()) {
+                present.add(key);
+            }
+            comparison.compare(chunk.format(), rows, (outcome, key, value, stored) -> report.add(outcome, key));
+            reader.pass(chunk);
+            patience.restart();
+            done += rows.size();
+            progress.showComparing(source, name, done, table.estimate());
+        }
+        RowStore.Cursor records = overlay.scan(name);
+        for (RowStore.Row record = records.next(); record != null; record = records.next()) {
+            if (!present.contains(record.key())) {
+                report.add(comparison.withoutRow(), record.key());
+            }
+        }
+        return true;
     }
 }

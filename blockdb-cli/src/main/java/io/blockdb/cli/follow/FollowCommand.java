@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.follow.columns.HashSecret;
+import io.blockdb.cli.follow.columns.Selection;
 import io.blockdb.cli.follow.history.TransactionReport;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.options.SentenceCommand;
@@ -206,7 +208,8 @@ public final class FollowCommand extends SentenceCommand {
     private String follow(PostgresUrl url, @Nullable FollowerName chosen, Map<TableName, Boolean> named)
             throws IOException, SQLException {
         try (FollowProgress progress = new FollowProgress(session(), "Following", metricsFile)) {
-            new Follower(server(), named, once, repair, progress).run(url, chosen);
+            Selection selection = new Selection(named, Set.of(), Map.of(), Map.of(), Set.of(), HashSecret.NONE);
+            new Follower(server(), selection, once, repair, progress).run(url, chosen);
             return "Recorded " + CountFormat.format(progress.written(), "change");
         }
     }
@@ -215,7 +218,7 @@ public final class FollowCommand extends SentenceCommand {
             throws IOException, SQLException {
         try (FollowProgress progress = new FollowProgress(session(), "Checking", null);
                 Source source = new Source(url, chosen)) {
-            return new FollowCheck(source, server(), progress).run(named);
+            return new FollowCheck(source, server(), HashSecret.NONE, progress).run(named);
         }
     }
 
@@ -223,7 +226,7 @@ public final class FollowCommand extends SentenceCommand {
             throws IOException, SQLException {
         try (FollowProgress progress = new FollowProgress(session(), "Removing", null);
                 Source source = new Source(url, chosen)) {
-            return new FollowRemoval(source, server(), progress).run(named);
+            return new FollowRemoval(source, server(), HashSecret.NONE, progress).run(named);
         }
     }
 }

@@ -37,7 +37,7 @@ final class FollowException extends RuntimeException {
                         + " makes the records equal to the rows, and goes on");
     }
 
-    /** The slot is sound, but the changes of one table cannot be applied. */
+    /** The slot is sound, but the log may lack changes. */
     static FollowException needsRepair(String problem) {
         return new FollowException(
                 ExitCode.NO,
@@ -52,6 +52,11 @@ final class FollowException extends RuntimeException {
 
     String problem() {
         return problem;
+    }
+
+    /** The message with its statements in one line, for a warning. */
+    String withStatements() {
+        return getMessage() + (statements.length == 0 ? "" : ": " + String.join(" ", statements));
     }
 
     /** Prints the message, and each statement on a line of its own. Returns the exit code. */

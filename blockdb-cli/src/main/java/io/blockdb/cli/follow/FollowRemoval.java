@@ -2,17 +2,17 @@ package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.follow.columns.HashSecret;
+import io.blockdb.cli.follow.columns.Selection;
 import io.blockdb.cli.output.ErrorReport;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /** Stops following tables. It first records the changes that wait in the slot, and then a gap. */
-record FollowRemoval(Source source, RemoteDatabase server, FollowProgress progress) {
+record FollowRemoval(Source source, RemoteDatabase server, HashSecret secret, FollowProgress progress) {
 
     /** Removes the named tables, or without any all of them. Returns a sentence for the user. */
     String run(Set<TableName> named) throws SQLException {
@@ -51,9 +51,17 @@ record FollowRemoval(Source source, RemoteDatabase server, FollowProgress progre
 
     /** Returns whether other tables are still followed. */
     private boolean removeTables(LedgerWriter writer, Set<TableName> named) throws IOException, SQLException {
-        List<TableName> followed = writer.position().state().followed();
-        FollowCheck.requireFollowed(named, writer.position().state().tables().keySet());
-        Collection<TableName> removed = named.isEmpty() ? followed : named;
+        FollowState before = writer.position().state();
+        List<TableName> followed = before.select(table -> table.status() != TableState.Status.REMOVED);
+        List<TableName> repeated = before.select(table -> table.status() == TableState.Status.REMOVED);
+        Collection<TableName> removed = named.isEmpty()
+                ? followed
+                : FollowCheck.findFollowed(
+                        source,
+                        before,
+                        named.stream()
+                                .filter(name -> before.find(name) != null || !repeated.contains(name))
+                                .toList());
         boolean others = !removed.containsAll(followed);
         try {
             catchUp(writer);
@@ -68,16 +76,16 @@ record FollowRemoval(Source source, RemoteDatabase server, FollowProgress progre
             }
         }
         writer.flush();
-        FollowState state = writer.position().state();
+        FollowState state = FollowSetup.takeOver(source, writer, progress, writer.state());
         for (TableName table : removed) {
             if (others) {
                 new Publication(source).remove(state.table(table).membership());
             }
-            state = state.marked(table, FollowState.Status.REMOVED);
+            state = state.with(table, state.table(table).ended(TableState.Status.REMOVED));
         }
         if (!state.equals(writer.position().state())) {
             writer.recordGap(
-                    others ? writer.position().with(state) : Position.beforeSlot(state),
+                    (others ? writer.position() : writer.position().restartedAt(0)).with(state),
                     "stopped following " + removed);
         }
         return others;
@@ -89,27 +97,9 @@ record FollowRemoval(Source source, RemoteDatabase server, FollowProgress progre
             return;
         }
         Source.Identity identity = source.identity();
-        new FollowSetup(source, server, writer, progress).requireLog(identity, position);
-        FollowState old = position.state();
-        writer.store(position.with(
-                new FollowState(identity, old.epoch(), old.publication(), old.tables(), old.incidents())));
-        List<SourceTable> tables = new ArrayList<>();
-        for (TableName name : old.followed()) {
-            tables.add(describe(name, old.table(name)));
-        }
-        new Follower(server, Map.of(), true, false, progress).stream(source, writer, tables, source.endOfLog());
-    }
-
-    private SourceTable describe(TableName name, FollowState.Table known) throws IOException, SQLException {
-        long oid = known.oids().get(0);
-        // The log describes the rows by itself. Assuming partitions keeps a moved row erased.
-        SourceTable gone =
-                new SourceTable(name, "", oid, true, Set.of(), List.of(), List.of(), known.key(), false, "", "");
-        try {
-            SourceTable found = new SourceCatalog(source).read(List.of(name)).get(0);
-            return found.oid() == oid ? found : gone;
-        } catch (FollowException refused) {
-            return gone;
-        }
+        FollowSetup.requireLog(source, true, identity, position);
+        writer.store(
+                FollowSetup.takeOver(source, writer, progress, position.state()).with(identity));
+        new Follower(server, Selection.of(secret), true, false, progress).drain(source, writer);
     }
 }

@@ -1,70 +1,71 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.backend.remote.RemoteDatabase;
-import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Makes both databases ready, and decides which tables need a comparison. It checks the tables before it publishes one. */
-record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, FollowProgress progress) {
+/** Makes both databases ready, and stores a position from which the follower can go on. */
+record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission, FollowProgress progress) {
 
     /**
-     * Stores a position from which the follower can go on, and returns all followed tables.
+     * Afterwards the slot continues the stored position.
      *
-     * @param named for each table of the command, whether it is an outbox
-     * @param lostLog why a repair must give up the slot, or null
+     * @param repair whether to record a gap where there is one, and to compare all tables
+     * @param unreadable why the stream could not use the slot; null if it has not tried
      */
-    List<SourceTable> prepare(Map<TableName, Boolean> named, boolean repair, @Nullable String lostLog)
-            throws IOException, SQLException {
+    void prepare(boolean repair, @Nullable String unreadable) throws IOException, SQLException {
         source.requireSettings();
         Source.Identity identity = source.identity();
-        Publication publication = new Publication(source);
-        Position position = writer.hasPosition()
-                ? writer.position()
-                : Position.beforeSlot(new FollowState(identity, 1, 0, Map.of(), List.of()));
-        FollowState old = position.state();
-        if (lostLog == null) {
-            requireLog(identity, position);
+        Position position = writer.hasPosition() ? writer.position() : Position.first(FollowState.first(identity));
+        String lost = unreadable;
+        if (lost == null) {
+            try {
+                requireLog(source, writer.hasPosition(), identity, position);
+            } catch (FollowException e) {
+                if (!repair || !e.isLogLost()) {
+                    throw e;
+                }
+                lost = e.problem();
+            }
         }
-        Map<TableName, Boolean> events = new TreeMap<>(named);
-        old.followed().forEach(name -> events.putIfAbsent(name, old.table(name).events()));
-        if (events.isEmpty()) {
-            throw new UsageException("name the tables to follow with --table or --events");
+        FollowState state = takeOver(source, writer, progress, rebind(position.state(), identity));
+        boolean anew = repair || position.lsn() == 0;
+        Set<String> gaps = new LinkedHashSet<>(lost == null ? List.of() : List.of(lost));
+        if (anew && position.lsn() != 0 && lost == null) {
+            SourceCatalog.Reading reading = new SourceCatalog(source).read(state, state.followed());
+            gaps.addAll(StampWatcher.findGaps(state, state.followed(), reading).values());
         }
-        SourceCatalog catalog = new SourceCatalog(source);
-        List<SourceTable> tables = catalog.read(events.keySet());
-        List<String> gaps = findGaps(old, tables, repair);
-        new LedgerTables(server, source.name()).prepare(events, old.tables().keySet());
-        publication.publish(tables);
-        if (tables.stream().anyMatch(table -> table.membership().isEmpty())) {
-            tables = catalog.read(events.keySet());
+        if (anew) {
+            state = republish(state, gaps.isEmpty() ? Doubt.Cause.REPAIR : Doubt.Cause.GAP, position);
         }
-
-        FollowState state = new FollowState(identity, old.epoch(), publication.oid(), old.tables(), old.incidents());
-        for (SourceTable table : tables) {
-            state = plan(state, table, events.getOrDefault(table.name(), false), repair);
+        state = admission.admitNamed(state).with(identity);
+        if (anew) {
+            state = state.with(new SourceCatalog(source).read(List.of()).publication());
         }
-        if (lostLog != null) {
-            source.dropSlot();
-            writer.recordGap(Position.beforeSlot(state), lostLog);
-        } else if (gaps.isEmpty()) {
+        if (gaps.isEmpty()) {
             writer.store(position.with(state));
         } else {
-            writer.recordGap(position.with(state), String.join("; ", gaps));
+            Position start = unreadable != null
+                    ? position.restartedAt(0)
+                    : lost != null ? salvage(identity, position) : position;
+            writer.recordGap(start.with(state), String.join("; ", gaps));
         }
-        return tables;
+        if (writer.position().lsn() == 0) {
+            createSlot();
+        }
     }
 
-    /** The position is stored before the slot is made. So a slot without one has served another ledger. */
-    void requireLog(Source.Identity identity, Position position) throws SQLException {
-        if (!writer.hasPosition() && source.slot() != null) {
+    /** Throws unless the slot continues a position. The position is stored before the slot is made. */
+    static void requireLog(Source source, boolean stored, Source.Identity identity, Position position)
+            throws IOException, SQLException {
+        if (!stored && source.slot() != null) {
             throw FollowException.lostLog("the slot " + source.name().inSource()
                     + " exists, but this ledger has never read it (a second ledger needs its own --name)");
         }
@@ -75,66 +76,93 @@ record FollowSetup(Source source, RemoteDatabase server, LedgerWriter writer, Fo
         }
     }
 
-    private List<String> findGaps(FollowState state, List<SourceTable> tables, boolean repair) throws IOException {
-        List<String> gaps = new ArrayList<>();
+    /** Switches the stored state of 0.3.0 to this release's. Any other state is returned as it is. */
+    static FollowState takeOver(Source source, LedgerWriter writer, FollowProgress progress, FollowState state)
+            throws IOException, SQLException {
+        if (!state.legacy()) {
+            return state;
+        }
+        writer.record(Takeover.convert(source, state), Part.TAKEOVER, Map.of("from", JsonText.quote("0.3.0")));
+        progress.note("took over from release 0.3.0, which cannot continue this ledger any more");
+        return writer.state();
+    }
+
+    /**
+     * Finds the tables in another database. {@code pg_upgrade} keeps their ids. A restored dump keeps only their names, and an
+     * old id may then be that of any table.
+     */
+    private FollowState rebind(FollowState state, Source.Identity found) throws IOException, SQLException {
+        if (found.system().equals(state.identity().system())
+                && found.database() == state.identity().database()) {
+            return state;
+        }
+        SourceCatalog catalog = new SourceCatalog(source);
+        List<TableName> followed = state.followed();
+        Map<String, Long> named = catalog.resolve(
+                followed.stream().map(name -> state.table(name).sourceName()).toList());
+        Map<Long, SourceTable> kept = catalog.read(state, followed).tables();
+        Map<TableName, TableState> rebound = new TreeMap<>();
+        for (TableName name : followed) {
+            TableState table = state.table(name);
+            SourceTable same = kept.get(table.oid());
+            boolean renamed = same != null && same.membership() != 0 && !named.containsValue(same.oid());
+            long oid = named.getOrDefault(table.sourceName(), renamed ? table.oid() : 0);
+            TableState bound = table.boundTo(List.of(oid), table.membership());
+            rebound.put(
+                    name, oid == table.oid() ? bound : bound.with(table.choice().forSuccessor()));
+        }
+        return state.with(rebound);
+    }
+
+    /** Corrects the publication of the tables that are followed already, and puts all of them in doubt. */
+    private FollowState republish(FollowState state, Doubt.Cause cause, Position position)
+            throws IOException, SQLException {
+        SourceCatalog catalog = new SourceCatalog(source);
+        List<TableName> followed = state.followed();
+        Collection<SourceTable> tables = catalog.read(state, followed).tables().values();
         for (SourceTable table : tables) {
-            FollowState.Table known = state.tables().get(table.name());
-            String gap = known == null || known.status() == FollowState.Status.REMOVED ? null : gap(known, table);
-            if (gap != null && !repair) {
-                throw FollowException.needsRepair(gap);
-            } else if (gap != null) {
-                gaps.add(gap);
-            }
-            if (known == null || known.status() == FollowState.Status.REMOVED || gap != null) {
-                requireNothingErasedUnderOtherNames(state, table);
-            }
-            if (known != null && !known.key().equals(table.key())) {
-                RowKey erased = TableRepair.findErased(writer, table.name());
-                if (erased != null) {
-                    throw TableRepair.wouldComeBack(erased, known.events(), "under the new key");
-                }
+            if (table.membership() == 0 && table.problem() != null) {
+                throw table.problem();
             }
         }
-        return gaps;
+        if (!followed.isEmpty()) {
+            new Publication(source).publish(tables, List.of(), true);
+        }
+        Map<Long, SourceTable> published = catalog.read(state, followed).tables();
+        Map<TableName, TableState> doubted = new TreeMap<>();
+        for (TableName name : followed) {
+            TableState table = state.table(name).doubted(cause, StampWatcher.since(position));
+            SourceTable found = published.get(table.oid());
+            doubted.put(name, found == null ? table : table.boundTo(table.oids(), found.membership()));
+        }
+        return state.with(doubted);
     }
 
-    /** The follower copies a table again if it was renamed or became a partition. Its keys may have changed. */
-    private void requireNothingErasedUnderOtherNames(FollowState state, SourceTable table) throws IOException {
-        for (TableName name : state.tables().keySet()) {
-            FollowState.Table former = state.table(name);
-            boolean same = !name.equals(table.name()) && !Collections.disjoint(former.oids(), table.members());
-            RowKey erased = same ? TableRepair.findErased(writer, name) : null;
-            if (erased != null) {
-                throw TableRepair.wouldComeBack(erased, former.events(), "under the new name " + table.name());
-            }
+    /**
+     * Where to go on after a gap. A slot at or beyond the position has changes that the ledger lacks, with their users, so it
+     * is kept. One that is behind in another history would repeat changes, and is replaced.
+     */
+    private Position salvage(Source.Identity identity, Position position) throws SQLException {
+        Source.Slot slot = source.slot();
+        if (slot == null || slot.lost() || slot.confirmed() == 0) {
+            return position.restartedAt(0);
+        } else if (slot.confirmed() > position.lsn()) {
+            return position.restartedAt(slot.confirmed());
+        } else if (slot.confirmed() == position.lsn()) {
+            return position;
+        }
+        try {
+            source.requireHistory(identity, position);
+            return position;
+        } catch (FollowException otherHistory) {
+            return position.restartedAt(0);
         }
     }
 
-    /** Why the log does not continue the records of a table, or null. */
-    static @Nullable String gap(FollowState.Table known, SourceTable table) {
-        if (!known.membership().equals(table.membership())) {
-            return table.name() + " was replaced or its publication was altered, so the log may lack changes";
-        }
-        return known.key().equals(table.key()) || known.status() == FollowState.Status.REPAIR
-                ? null
-                : "the key of " + table.name() + " was redefined with other columns or types";
-    }
-
-    private FollowState plan(FollowState state, SourceTable table, boolean events, boolean repair) {
-        TableName name = table.name();
-        if (!table.omitted().isEmpty()) {
-            progress.warnOnce("the records of " + name + " lack the generated columns " + table.omitted()
-                    + ", which PostgreSQL's log leaves out");
-        }
-        FollowState.Table known = state.tables().get(name);
-        if (known == null || known.status() == FollowState.Status.REMOVED) {
-            progress.note(name + " has the key " + table.key().columns() + ". Keys can never be erased");
-            return state.with(table, events, table.key(), FollowState.Status.NEW);
-        }
-        if (repair) {
-            // The old key stays until the comparison, for the changes that the log still has from its time.
-            return state.with(table, events, known.key(), FollowState.Status.REPAIR);
-        }
-        return known.fingerprint().equals(table.fingerprint()) ? state : state.marked(name, FollowState.Status.CHANGED);
+    private void createSlot() throws IOException, SQLException {
+        // The ledger has nothing from a slot whose creation was interrupted, or which a repair has given up.
+        source.dropSlot();
+        writer.store(writer.position().advancedTo(SourceSnapshot.createSlot(source, progress)));
+        progress.watchSlot(source);
     }
 }

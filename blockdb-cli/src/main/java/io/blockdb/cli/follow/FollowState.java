@@ -8,87 +8,94 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What a follower knows about its source. It rarely changes, so it has a record of its own beside the position.
+ * What a follower knows about its source. It rarely changes, so it is stored beside the position: one record for the source,
+ * and one for each table.
  *
  * @param epoch begins at 1, and rises with each gap
- * @param publication the id of the publication
+ * @param tables by their names in the ledger, which never change
  * @param incidents the newest gaps and repairs, for the check to list
+ * @param legacy whether release 0.3.0 has written it. See {@link Takeover}
  */
 record FollowState(
-        Source.Identity identity, long epoch, long publication, Map<TableName, Table> tables, List<String> incidents) {
+        Source.Identity identity,
+        long epoch,
+        Publication.Version publication,
+        Map<TableName, TableState> tables,
+        List<String> incidents,
+        boolean legacy) {
 
     static final int INCIDENTS_MAX = 20;
 
-    /** What a table waits for. A later constant takes the place of an earlier one. */
-    enum Status {
-        FOLLOWED(""),
-        UNCERTAIN("the log did not determine every row"),
-        CHANGED("its definition, files or partitions changed"),
-        NEW("first copy"),
-        REPAIR("--repair"),
-        REMOVED("");
-
-        /** Why the table must be compared; empty if it need not. */
-        final String cause;
-
-        Status(String cause) {
-            this.cause = cause;
-        }
+    static FollowState first(Source.Identity identity) {
+        return new FollowState(identity, 1, Publication.Version.NONE, Map.of(), List.of(), false);
     }
 
-    /**
-     * A table as it was at its last comparison. See {@link SourceTable}.
-     *
-     * @param oids PostgreSQL's tables that were followed under this name, the newest first
-     */
-    record Table(
-            boolean events, List<Long> oids, KeyDefinition key, String membership, String fingerprint, Status status) {}
-
-    Table table(TableName name) {
+    TableState table(TableName name) {
         return Objects.requireNonNull(tables.get(name));
     }
 
+    /** The tables whose changes the log may still have. */
     List<TableName> followed() {
-        return tables.keySet().stream()
-                .filter(name -> table(name).status() != Status.REMOVED)
+        return select(table -> table.status() == TableState.Status.FOLLOWED);
+    }
+
+    List<TableName> doubted() {
+        return select(table -> table.doubt() != null);
+    }
+
+    List<TableName> select(Predicate<TableState> wanted) {
+        return tables.entrySet().stream()
+                .filter(table -> wanted.test(table.getValue()))
+                .map(Map.Entry::getKey)
                 .toList();
     }
 
-    List<SourceTable> awaitingComparison(List<SourceTable> found) {
-        return found.stream()
-                .filter(each -> table(each.name()).status() != Status.FOLLOWED
-                        || !table(each.name()).fingerprint().equals(each.fingerprint()))
-                .toList();
+    /** The table that a user means: by its name in the ledger, or else by a name in PostgreSQL. Null if there is none. */
+    @Nullable
+    TableName find(TableName given) {
+        String name = given.toString();
+        return Stream.of(
+                        tables.containsKey(given) ? List.of(given) : List.<TableName>of(),
+                        select(table -> table.sourceName().equals(name)),
+                        select(table -> table.names().contains(name)))
+                .flatMap(List::stream)
+                .filter(found -> table(found).status() != TableState.Status.REMOVED)
+                .findFirst()
+                .orElse(null);
     }
 
-    FollowState with(SourceTable found, boolean events, KeyDefinition key, Status status) {
-        Table old = tables.get(found.name());
-        List<Long> oids = Stream.concat(Stream.of(found.oid()), old == null ? Stream.empty() : old.oids().stream())
-                .distinct()
-                .toList();
-        return with(found.name(), new Table(events, oids, key, found.membership(), found.fingerprint(), status));
+    FollowState with(TableName name, TableState table) {
+        return with(Map.of(name, table));
     }
 
-    private FollowState with(TableName name, Table table) {
-        Map<TableName, Table> changed = new TreeMap<>(tables);
-        changed.put(name, table);
-        return new FollowState(identity, epoch, publication, changed, incidents);
+    FollowState with(Map<TableName, TableState> changed) {
+        Map<TableName, TableState> all = new TreeMap<>(tables);
+        all.putAll(changed);
+        return new FollowState(identity, epoch, publication, all, incidents, legacy);
     }
 
-    FollowState marked(TableName name, Status status) {
-        Table old = table(name);
-        return old.status().compareTo(status) >= 0
-                ? this
-                : with(
-                        name,
-                        new Table(old.events(), old.oids(), old.key(), old.membership(), old.fingerprint(), status));
+    FollowState with(Source.Identity found) {
+        return new FollowState(found, epoch, publication, tables, incidents, legacy);
+    }
+
+    FollowState with(Publication.Version found) {
+        return new FollowState(identity, epoch, found, tables, incidents, legacy);
+    }
+
+    FollowState takenOver() {
+        return new FollowState(identity, epoch, publication, tables, incidents, false);
+    }
+
+    FollowState afterGap(String cause) {
+        return new FollowState(identity, epoch + 1, publication, tables, incidents, legacy).after(Part.GAP, cause);
     }
 
     /** Adds an incident. Repairs are forgotten first, so that they hide no gap. */
@@ -101,54 +108,40 @@ record FollowState(
                     .orElse(newest.get(0)));
         }
         newest.add(kind + " at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ": " + what);
-        return new FollowState(identity, epoch, publication, tables, newest);
+        return new FollowState(identity, epoch, publication, tables, newest, legacy);
     }
 
+    /** The record of the source. Release 0.3.0 misses its list {@code tables} there, and so refuses to go on. */
     byte[] toJson() {
+        if (legacy) {
+            throw new IllegalStateException("the state of 0.3.0 must be taken over before it is written");
+        }
         return JsonTree.write(json -> {
             json.writeStringField("system", identity.system());
             json.writeNumberField("database", identity.database());
             json.writeNumberField("timeline", identity.timeline());
             json.writeNumberField("epoch", epoch);
-            json.writeNumberField("publication", publication);
-            json.writeArrayFieldStart("tables");
-            for (TableName name : tables.keySet()) {
-                Table table = table(name);
-                json.writeStartObject();
-                json.writeStringField("name", name.toString());
-                json.writeBooleanField("events", table.events());
-                json.writeFieldName("oids");
-                json.writeRawValue(table.oids().toString());
-                JsonText.writeStrings(json, "key", table.key().columns());
-                json.writeStringField("key_types", table.key().types());
-                json.writeStringField("membership", table.membership());
-                json.writeStringField("fingerprint", table.fingerprint());
-                json.writeStringField("status", table.status().name().toLowerCase(Locale.ROOT));
-                json.writeEndObject();
-            }
-            json.writeEndArray();
+            json.writeNumberField("publication", publication.oid());
+            json.writeNumberField("publication_version", publication.version());
+            json.writeNumberField("publication_owner", publication.owner());
             JsonText.writeStrings(json, "incidents", incidents);
         });
     }
 
-    static FollowState parse(ResponseFields json) throws IOException {
-        Map<TableName, Table> tables = new TreeMap<>();
-        for (ResponseFields table : SourceCatalog.objects(json, "tables")) {
-            tables.put(
-                    TableName.of(table.text("name")),
-                    new Table(
-                            table.isTrue("events"),
-                            table.items("oids", Long.class),
-                            new KeyDefinition(table.items("key", String.class), table.text("key_types")),
-                            table.text("membership"),
-                            table.text("fingerprint"),
-                            Status.valueOf(table.text("status").toUpperCase(Locale.ROOT))));
-        }
+    /** @param tables the records of the tables. Beside a state of 0.3.0 they are the rest of an interrupted takeover */
+    static FollowState parse(ResponseFields json, Map<TableName, TableState> tables) throws IOException {
+        boolean legacy = json.has("tables");
         return new FollowState(
                 new Source.Identity(json.text("system"), json.number("database"), json.number("timeline")),
                 json.number("epoch"),
-                json.number("publication"),
-                tables,
-                json.items("incidents", String.class));
+                legacy
+                        ? Takeover.parsePublication(json)
+                        : new Publication.Version(
+                                json.number("publication"),
+                                json.number("publication_version"),
+                                json.number("publication_owner")),
+                legacy ? Takeover.parseTables(json) : tables,
+                json.items("incidents", String.class),
+                legacy);
     }
 }

@@ -1,7 +1,7 @@
 package io.blockdb.cli.follow;
 
-import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.follow.columns.Selection;
 import io.blockdb.cli.postgres.PostgresUrl;
 import io.blockdb.cli.postgres.SqlSession;
 import io.blockdb.client.wire.ApiProblem;
@@ -12,15 +12,16 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Streams changes, compares the tables that need it, and starts again from the ledger's position after a failure. */
+/**
+ * Drives one follower: it sets up, streams changes, and lets the comparisons work between transactions. After a failure it
+ * forgets all that is in memory, and starts again from the ledger's position.
+ */
 final class Follower {
 
     private static final long POLL_MILLIS = 100;
     private static final Duration QUEUE_TIME = Duration.ofMillis(50);
-    private static final Duration CATALOG_PERIOD = Duration.ofSeconds(10);
 
     /** Without changes, the position is stored after this time, or after this much of the log. */
     private static final Duration IDLE_PERIOD = Duration.ofMinutes(1);
@@ -28,25 +29,19 @@ final class Follower {
     private static final long IDLE_BYTES = 64 << 20;
 
     private final RemoteDatabase server;
-    private final Map<TableName, Boolean> named;
+    private final Selection selection;
     private final boolean once;
     private final FollowProgress progress;
 
-    /** Holds until the first comparison is done. A later gap needs a new decision. */
+    /** Holds until the backlog is recorded. A later gap needs a new decision. */
     private boolean repair;
 
     /** Whether the set-up has succeeded once. Before that, a failure probably is a mistake in the arguments. */
     private boolean started;
 
-    /** @param named for each table of the command, whether it is an outbox */
-    Follower(
-            RemoteDatabase server,
-            Map<TableName, Boolean> named,
-            boolean once,
-            boolean repair,
-            FollowProgress progress) {
+    Follower(RemoteDatabase server, Selection selection, boolean once, boolean repair, FollowProgress progress) {
         this.server = server;
-        this.named = named;
+        this.selection = selection;
         this.once = once;
         this.repair = repair;
         this.progress = progress;
@@ -93,109 +88,98 @@ final class Follower {
     }
 
     private void follow(Source source, LedgerWriter writer) throws IOException, SQLException {
-        FollowSetup setup = new FollowSetup(source, server, writer, progress);
-        for (String lostLog = null; ; ) {
+        TableAdmission admission = new TableAdmission(source, server, writer, selection, progress);
+        for (String unreadable = null; ; ) {
+            progress.awaitSlot(source, once);
+            new FollowSetup(source, writer, admission, progress).prepare(repair, unreadable);
             try {
-                progress.awaitSlot(source, once);
-                List<SourceTable> tables = setup.prepare(named, repair, lostLog);
-                lostLog = null;
-                if (round(source, writer, tables) && once) {
-                    return;
-                }
+                stream(source, writer, admission);
+                return;
             } catch (FollowException e) {
-                if (!repair || !e.isLogLost()) {
+                // Only the stream can find out that a slot which looks sound is of no use.
+                if (!repair || !e.isLogLost() || unreadable != null) {
                     throw e;
                 }
-                lostLog = e.problem();
+                writer.flush();
+                unreadable = e.problem();
             }
         }
     }
 
-    /** Works until the tables must be read again. Returns whether none awaits a comparison. */
-    private boolean round(Source source, LedgerWriter writer, List<SourceTable> tables)
-            throws IOException, SQLException {
-        List<SourceTable> awaiting = writer.position().state().awaitingComparison(tables);
-        if (awaiting.isEmpty()) {
-            stream(source, writer, tables, once ? source.endOfLog() : Long.MAX_VALUE);
-        } else if (compare(source, writer, tables, awaiting)) {
-            repair = false;
-        } else {
-            progress.warn("the comparison waits for a table that is locked or being altered");
-            stream(source, writer, tables, source.endOfLog());
-            progress.pause(1_000);
-        }
-        return writer.position().state().awaitingComparison(tables).isEmpty();
+    /** Records what the slot has now, also beyond an altered publication. It neither admits nor compares a table. */
+    void drain(Source source, LedgerWriter writer) throws IOException, SQLException {
+        stream(source, writer, null);
     }
 
-    private boolean compare(Source source, LedgerWriter writer, List<SourceTable> tables, List<SourceTable> awaiting)
+    /**
+     * Streams for ever. With {@code once}, it returns when the ledger has all earlier commits and no comparison can go on.
+     *
+     * @param admission null if it only drains the slot
+     */
+    private void stream(Source source, LedgerWriter writer, @Nullable TableAdmission admission)
             throws IOException, SQLException {
-        boolean newSlot = writer.position().lsn() == 0;
-        if (newSlot) {
-            // The ledger has nothing from a slot whose creation was interrupted.
-            source.dropSlot();
-        }
-        try (SourceSnapshot snapshot = new SourceSnapshot(source, newSlot, progress)) {
-            started = true;
-            if (newSlot) {
-                writer.store(writer.position().advancedTo(snapshot.lsn()));
-                progress.watchSlot(source);
-            }
-            if (!snapshot.lock(awaiting)) {
-                return false;
-            }
-            if (!newSlot) {
-                stream(source, writer, tables, snapshot.lsn());
-            }
-            TableRepair repairs = new TableRepair(source, snapshot, writer, progress);
-            for (SourceTable table : awaiting) {
-                repairs.run(table);
-            }
-            return true;
-        }
-    }
-
-    /** Applies the commits before an LSN. Without such an end, it returns when a table needs attention. */
-    void stream(Source source, LedgerWriter writer, List<SourceTable> tables, long until)
-            throws IOException, SQLException {
+        StampWatcher watcher = new StampWatcher(source, writer, progress, admission != null);
+        Comparisons comparisons = new Comparisons(source, watcher, writer, selection.secret(), progress);
+        watcher.readAll();
         String slot = source.name().inSource();
         try (SqlSession replication = source.connectForReplication();
                 ChangeStream stream = new ChangeStream(replication, slot, source.name())) {
             started = true;
             long slotLsn = source.requireSlot(slot, writer.position().lsn());
+            long backlogEnd = Comparisons.emitWatermark(source);
             TransactionAssembler assembler =
-                    new TransactionAssembler(source, tables, writer, writer.position(), slotLsn, until);
+                    new TransactionAssembler(source, watcher, writer, selection.secret(), slotLsn, Long.MAX_VALUE);
             Interval queueing = new Interval(QUEUE_TIME);
-            Interval catalog = new Interval(CATALOG_PERIOD);
+            Interval catalog = new Interval(StampWatcher.PERIOD);
             Interval idle = new Interval(IDLE_PERIOD);
-            long backlogEnd = until == Long.MAX_VALUE ? source.endOfLog() : Long.MAX_VALUE;
-            while (!assembler.isDone()) {
-                LogMessage message = stream.poll(writer.hasQueued() ? 0 : POLL_MILLIS);
-                if (message != null) {
-                    assembler.accept(message);
-                }
-                if (message == null || queueing.isDue()) {
+            // A name may have a new holder at the start, after a poll, and once a dropped table is done.
+            for (boolean admitting = true, done = false; !done; ) {
+                if (!assembler.advance(stream, writer.hasQueued() ? 0 : POLL_MILLIS) || queueing.isDue()) {
                     writer.flush();
                     queueing.restart();
                     stream.confirm(assembler.isRecognised() ? writer.position().lsn() : 0);
-                    progress.showStreaming(source, assembler, backlogEnd);
+                    progress.showStreaming(source, assembler, comparisons.isBusy() ? Long.MAX_VALUE : backlogEnd);
                 }
-                if (assembler.isBetweenTransactions()) {
-                    Position reached = assembler.position();
-                    if (idle.isDue() || reached.lsn() - writer.position().lsn() > IDLE_BYTES) {
-                        writer.store(reached);
+                if (!assembler.isBetweenTransactions()) {
+                    continue;
+                }
+                Position reached = assembler.position();
+                if (idle.isDue() || reached.lsn() - writer.position().lsn() > IDLE_BYTES) {
+                    writer.store(reached);
+                }
+                repair &= reached.lsn() < backlogEnd;
+                if (admission == null) {
+                    done = reached.lsn() >= backlogEnd;
+                } else if (catalog.isDue()) {
+                    writer.flush();
+                    writer.forgetValues();
+                    watcher.readAll();
+                    admitting = true;
+                } else if (admitting) {
+                    writer.flush();
+                    admitting = false;
+                    if (admission.admitSuccessors(watcher)) {
+                        watcher.readAll();
                     }
-                    if (until == Long.MAX_VALUE && catalog.isDue()) {
-                        writer.flush();
-                        if (!reached.state().awaitingComparison(tables).isEmpty()
-                                || !new SourceCatalog(source).isCurrent(tables)) {
-                            break;
-                        }
-                        catalog.restart();
-                    }
+                } else {
+                    admitting = comparisons.step(reached);
+                    done = once && !admitting && reached.lsn() >= backlogEnd && !comparisons.isBusy();
                 }
             }
             writer.store(assembler.position());
             confirm(source, stream, writer.position().lsn());
+        } catch (SQLException e) {
+            // Before PostgreSQL 18, a slot fails at a change from a time without its publication.
+            if ("42704".equals(e.getSQLState()) && SqlSession.message(e).contains(slot)) {
+                throw new Publication(source).dropped();
+            }
+            throw e;
+        }
+        watcher.gaps().forEach(gap -> progress.warn(gap));
+        List<FollowException> halts = comparisons.halts();
+        if (!halts.isEmpty()) {
+            halts.stream().skip(1).forEach(halts.get(0)::addSuppressed);
+            throw halts.get(0);
         }
     }
 

@@ -89,6 +89,22 @@ final class JsonText {
         return fields;
     }
 
+    /** How many fields an object has, without building them. Anything else has none. */
+    static int countFields(byte[] object) {
+        try (JsonParser parser = JSON.createParser(object)) {
+            int count = 0;
+            for (boolean isObject = parser.nextToken() == JsonToken.START_OBJECT;
+                    isObject && parser.nextToken() == JsonToken.FIELD_NAME;
+                    count++) {
+                parser.nextToken();
+                parser.skipChildren();
+            }
+            return count;
+        } catch (IOException notJson) {
+            return 0;
+        }
+    }
+
     /** The text of a JSON string or number; otherwise null. */
     static @Nullable String scalar(@Nullable String json) throws IOException {
         if (json == null) {

@@ -3,17 +3,19 @@ package io.blockdb.cli.follow;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.client.wire.Write;
+import io.blockdb.db.KeyRange;
 import io.blockdb.service.Moment;
 import io.blockdb.text.Sizes;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A moment of the ledger, with the changes that the follower has yet to write in memory above it. */
@@ -24,14 +26,21 @@ final class LedgerOverlay implements RowStore {
 
     private final Moment moment;
     private final RemoteDatabase server;
-    private final Map<TableName, NavigableMap<byte[], StoredRow>> tables = new HashMap<>();
+    private final Map<RowKey, StoredRow> changed = new LinkedHashMap<>();
+
+    /** The last page of the moment that was read ahead. */
+    private Map<RowKey, StoredRow> page = Map.of();
+
+    private Position position;
     private long bytes;
     private long changes;
     private long lastCommit;
 
-    LedgerOverlay(RemoteDatabase server, Moment moment) {
+    /** @param position the one of that moment */
+    LedgerOverlay(RemoteDatabase server, Moment moment, Position position) {
         this.server = server;
         this.moment = moment;
+        this.position = position;
     }
 
     long changes() {
@@ -44,61 +53,90 @@ final class LedgerOverlay implements RowStore {
     }
 
     @Override
+    public Position position() {
+        return position;
+    }
+
+    @Override
+    public void store(FollowState next) {
+        position = position.with(next);
+    }
+
+    @Override
+    public void record(FollowState next, String kind, Map<String, String> details) {
+        store(next);
+    }
+
+    @Override
     public void add(Part part) throws IOException {
         bytes += part.weight() + (long) BYTES_OF_OBJECTS * part.rows().size();
         if (bytes > BYTES_MAX) {
             throw new IOException("the ledger is too far behind for a check: it lacks over " + Sizes.format(BYTES_MAX)
                     + " of changes. Let the follower catch up");
         }
-        List<Write> writes = new ArrayList<>();
-        Map<RowKey, StoredRow> below = StoredRow.readAll(
-                server,
-                moment.cut(),
-                part.keysToRead().filter(key -> !changed(key.table()).containsKey(key.bytes())));
-        Function<RowKey, StoredRow> known =
-                key -> changed(key.table()).getOrDefault(key.bytes(), below.getOrDefault(key, StoredRow.ABSENT));
+        Map<RowKey, StoredRow> known = new HashMap<>();
+        lookUp(part.keysToRead().distinct().toList(), (key, stored) -> known.put(key, stored.withoutValue()));
         for (RowWrite row : part.rows()) {
-            Write write = row.resolve(known.apply(row.key()), known.apply(row.origin()), new Notes());
+            Write write = row.resolve(
+                    Objects.requireNonNull(known.get(row.key())),
+                    Objects.requireNonNull(known.get(row.origin())),
+                    new Notes());
             if (write != null) {
-                writes.add(write);
+                changed.put(row.key(), StoredRow.of(0, write.value()));
+                changes++;
+                lastCommit = part.position().last().lsn();
             }
         }
-        writes.forEach(write -> changed(write.table()).put(write.key(), StoredRow.of(0, write.value())));
-        changes += writes.size();
-        lastCommit = writes.isEmpty() ? lastCommit : part.lsn();
-    }
-
-    private NavigableMap<byte[], StoredRow> changed(TableName table) {
-        return tables.computeIfAbsent(table, unused -> new TreeMap<>(Arrays::compareUnsigned));
+        position = part.position();
     }
 
     @Override
-    public StoredRow get(RowKey key) throws IOException {
-        StoredRow row = changed(key.table()).get(key.bytes());
-        return row != null ? row : StoredRow.read(moment, key);
+    public StoredRow get(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException {
+        if (inMemory(key) == null) {
+            page = StoredRow.readAhead(server, moment.cut(), key, upcoming.get());
+        }
+        return Objects.requireNonNull(inMemory(key));
+    }
+
+    private @Nullable StoredRow inMemory(RowKey key) {
+        return changed.getOrDefault(key, page.get(key));
+    }
+
+    @Override
+    public void lookUp(List<RowKey> keys, StoredRow.Visitor visitor) throws IOException {
+        List<RowKey> rest = new ArrayList<>();
+        for (RowKey key : keys) {
+            StoredRow stored = inMemory(key);
+            if (stored == null) {
+                rest.add(key);
+            } else {
+                visitor.visit(key, stored);
+            }
+        }
+        StoredRow.readAll(server, moment.cut(), rest.stream(), visitor);
     }
 
     @Override
     public RowStore.Cursor scan(TableName table) throws IOException {
-        NavigableMap<byte[], StoredRow> above = new TreeMap<>(changed(table));
-        RowStore.Cursor below = RowStore.Cursor.of(moment, table);
-        return new RowStore.Cursor() {
-            private RowStore.@Nullable Row stored = below.next();
-
-            @Override
-            public RowStore.@Nullable Row next() throws IOException {
-                while (stored != null || !above.isEmpty()) {
-                    if (stored != null && above.lowerKey(stored.key().bytes()) == null) {
-                        above.putIfAbsent(stored.key().bytes(), stored.stored());
-                        stored = below.next();
-                    }
-                    Map.Entry<byte[], StoredRow> first = above.pollFirstEntry();
-                    if (first.getValue().exists()) {
-                        return new RowStore.Row(new RowKey(table, first.getKey()), first.getValue());
-                    }
-                }
-                return null;
+        Map<RowKey, StoredRow> above = new LinkedHashMap<>();
+        changed.forEach((key, stored) -> {
+            if (key.table().equals(table)) {
+                above.put(key, stored);
             }
+        });
+        Iterator<Map.Entry<RowKey, StoredRow>> added =
+                above.entrySet().stream().filter(row -> row.getValue().exists()).iterator();
+        RowStore.Cursor below = RowStore.Cursor.of(moment, table, KeyRange.all());
+        return () -> {
+            if (added.hasNext()) {
+                Map.Entry<RowKey, StoredRow> row = added.next();
+                return new RowStore.Row(row.getKey(), row.getValue());
+            }
+            RowStore.Row row = below.next();
+            while (row != null && above.containsKey(row.key())) {
+                row = below.next();
+            }
+            return row;
         };
     }
 }

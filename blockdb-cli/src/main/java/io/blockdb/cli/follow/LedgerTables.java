@@ -3,6 +3,7 @@ package io.blockdb.cli.follow;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.NotAllowedException;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.service.Moment;
@@ -41,7 +42,9 @@ record LedgerTables(RemoteDatabase server, FollowerName name) {
             TablePolicy policy = missing.remove(found);
             if (policy != null) {
                 requireUsable(table, policy);
-                if (own.isEmpty() || (events.containsKey(found) && !own.contains(found))) {
+                // An interrupted first start may have left the states of some tables beside no position.
+                boolean unused = events.containsKey(found) ? !own.contains(found) : own.isEmpty();
+                if (unused && !(found.equals(name.position()) && hasOnlyTableStates(moment))) {
                     requireUnused(moment, found, existing);
                 }
             }
@@ -64,6 +67,15 @@ record LedgerTables(RemoteDatabase server, FollowerName name) {
         }
     }
 
+    private boolean hasOnlyTableStates(Moment moment) throws IOException {
+        RowStore.Cursor records = RowStore.Cursor.of(moment, name.position(), KeyRange.all());
+        RowStore.Row row = records.next();
+        while (row != null && row.key().text().startsWith(Position.TABLE_PREFIX)) {
+            row = records.next();
+        }
+        return row == null;
+    }
+
     private static void requireUsable(Moment.Table table, TablePolicy policy) {
         String subject = "BlockDB's table '" + table.info().name() + "'";
         if (table.info().policy() != policy) {
@@ -79,11 +91,15 @@ record LedgerTables(RemoteDatabase server, FollowerName name) {
         }
     }
 
-    private static void requireUnused(Moment moment, TableName table, List<Moment.Table> existing) throws IOException {
-        boolean used = RowStore.Cursor.of(moment, table).next() != null;
+    private void requireUnused(Moment moment, TableName table, List<Moment.Table> existing) throws IOException {
+        boolean used = RowStore.Cursor.of(moment, table, KeyRange.all()).next() != null;
         for (Moment.Table other : existing) {
-            if (other.info().name().toString().endsWith(FollowerName.POSITION_SUFFIX)) {
-                byte[] state = StoredRow.read(moment, new RowKey(other.info().name(), Position.STATE_KEY))
+            TableName positions = other.info().name();
+            if (positions.toString().endsWith(FollowerName.POSITION_SUFFIX) && !positions.equals(name.position())) {
+                used |= StoredRow.read(moment, new RowKey(positions, Position.TABLE_PREFIX + table))
+                        .exists();
+                // A follower of 0.3.0 lists its tables in one record.
+                byte[] state = StoredRow.read(moment, new RowKey(positions, Position.STATE_KEY))
                         .value();
                 used |= JsonText.fields(state)
                         .getOrDefault("tables", "")

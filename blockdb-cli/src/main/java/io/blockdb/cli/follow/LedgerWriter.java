@@ -9,6 +9,7 @@ import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.BulkCalls;
 import io.blockdb.client.wire.IdempotentWriter;
 import io.blockdb.client.wire.Write;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.RefusedException;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
@@ -16,6 +17,7 @@ import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -25,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +35,12 @@ import org.jspecify.annotations.Nullable;
  * Packs parts into batches, and writes each exactly once. A batch depends on the position before it, and on each record
  * that it replaces. So neither a repeated request nor a second follower can write twice, and no erasure is overlooked.
  * Batches that wait go in one request, as a chain, and share their syncs.
+ *
+ * <p>A request never spans two seconds of the source's time. So for each second, some block of the ledger has exactly the
+ * transactions up to it.
+ *
+ * <p>The follower's state changes only in a request of its own, after all parts that wait. So each waiting part has the stored
+ * state, and a doubt is durable before the changes that it concerns.
  *
  * <p>Threading: one thread at a time.
  */
@@ -42,6 +51,9 @@ final class LedgerWriter implements RowStore {
     private static final int QUEUE_WEIGHT_MAX = Part.WEIGHT_MAX / 4;
     private static final int ATTEMPTS = 5;
 
+    /** How much of the tables' states one batch takes. */
+    private static final int STATES_WEIGHT_MAX = 2 << 20;
+
     private final RemoteDatabase server;
     private final FollowerName name;
     private final FollowProgress progress;
@@ -51,16 +63,26 @@ final class LedgerWriter implements RowStore {
     /** What the ledger probably has, without values. A wrong guess fails a condition. */
     private final Map<RowKey, StoredRow> cache = new HashMap<>();
 
+    /** The records that changes were judged by, as they will be once the queue is written. */
+    private final Map<RowKey, Recent> recent = new HashMap<>();
+
     private final List<Batch> queue = new ArrayList<>();
     private final Set<RowKey> queuedKeys = new HashSet<>();
     private long cacheWeight;
+    private long recentWeight;
     private long queueWeight;
     private long sequence;
-    private String principal = "";
+
+    /** Null until it is needed. Empty without authentication, when writers cannot be told apart. */
+    private @Nullable String principal;
+
     private @Nullable Position position;
 
     /** How many batches the next request has. Other writers end a chain early, and its rest was then sent in vain. */
     private int chainLength = 2;
+
+    /** @param own whether this writer has given it its value */
+    private record Recent(StoredRow stored, boolean own) {}
 
     /** Parts that have one author, and no key twice. */
     private static final class Batch {
@@ -72,8 +94,13 @@ final class LedgerWriter implements RowStore {
             return parts.get(parts.size() - 1);
         }
 
+        long second() {
+            return last().position().second();
+        }
+
         boolean takes(Part part, int more) {
             return parts.get(0).author().equals(part.author())
+                    && second() == part.position().second()
                     && keys.size() + parts.size() + part.rows().size() <= Part.ROWS_MAX
                     && weight + more <= Part.WEIGHT_MAX
                     && part.rows().stream().noneMatch(row -> keys.contains(row.key()));
@@ -104,8 +131,8 @@ final class LedgerWriter implements RowStore {
         return position != null;
     }
 
-    /** The position that is durable. */
-    Position position() {
+    @Override
+    public Position position() {
         return Objects.requireNonNull(position);
     }
 
@@ -115,6 +142,37 @@ final class LedgerWriter implements RowStore {
 
     @Override
     public void add(Part part) throws IOException {
+        assert part.position().state().equals(state());
+        predict(part);
+        enqueue(part);
+        if (queueWeight > QUEUE_WEIGHT_MAX) {
+            flush();
+        }
+    }
+
+    /** Lets the next change of a row be judged without a request, and without ending the chain. */
+    private void predict(Part part) {
+        Map<RowKey, Recent> after = new HashMap<>();
+        for (RowWrite row : part.rows()) {
+            if (row.mode() != RowWrite.Mode.EVENT) {
+                Write write = row.resolve(guess(row.key()), guess(row.origin()), new Notes());
+                if (write != null) {
+                    StoredRow stored = StoredRow.of(StoredRow.PENDING, write.value());
+                    after.put(row.key(), new Recent(stored, !stored.erased()));
+                    recentWeight += row.weight();
+                }
+            }
+        }
+        recent.putAll(after);
+    }
+
+    /** If an erasure makes it wrong, the write's condition fails, and the next attempt withholds the value. */
+    private StoredRow guess(RowKey key) {
+        Recent known = recent.get(key);
+        return known == null ? StoredRow.ABSENT : known.stored();
+    }
+
+    private void enqueue(Part part) {
         if (!part.author().hasEndUser() && part.details().containsKey("context")) {
             progress.warnOnce("a message names no valid user, so it is only in '" + name.transactions()
                     + "': expected JSON whose \"user\" has up to 128 bytes, without / and #");
@@ -135,9 +193,6 @@ final class LedgerWriter implements RowStore {
             }
         }
         queueWeight += weight;
-        if (queueWeight > QUEUE_WEIGHT_MAX) {
-            flush();
-        }
     }
 
     @Override
@@ -146,77 +201,156 @@ final class LedgerWriter implements RowStore {
     }
 
     @Override
-    public StoredRow get(RowKey key) throws IOException {
+    public StoredRow get(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException {
+        if (!recent.containsKey(key)) {
+            if (queuedKeys.contains(key) || recentWeight > CACHE_WEIGHT_MAX) {
+                flush();
+            }
+            Stream<RowKey> others =
+                    upcoming.get().filter(other -> !recent.containsKey(other) && !queuedKeys.contains(other));
+            StoredRow.readAhead(server, null, key, others).forEach((found, stored) -> {
+                recent.put(found, new Recent(stored, false));
+                cache.put(found, stored.withoutValue());
+                recentWeight += found.weight() + stored.bytes();
+                cacheWeight += found.weight();
+            });
+        }
+        return guess(key);
+    }
+
+    @Override
+    public StoredRow getOwn(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException {
+        if (principal == null) {
+            principal = server.execute(AccountCalls.caller().orEmpty(ErrorCode.values()))
+                    .orElse("");
+        }
+        Recent known = recent.get(key);
+        if (principal.isEmpty() || (known != null && known.own())) {
+            return get(key, upcoming);
+        }
         if (queuedKeys.contains(key)) {
             flush();
         }
+        // Only a single get says who wrote a record.
         Entry entry = server.now().get(key.table(), key.bytes(), EntryDetail.AUTHOR);
         StoredRow stored = entry == null ? StoredRow.ABSENT : StoredRow.of(entry.revision());
         Entry.Author author = entry == null ? null : entry.author();
-        if (author != null && isForeign(Author.parse(author.id()).principal())) {
-            // What another principal has written must not become part of a row.
-            stored = stored.withoutValue();
-        }
-        cache.put(key, stored.withoutValue());
-        return stored;
+        String writer = author == null ? "" : Author.parse(author.id()).principal();
+        return writer.isEmpty() || writer.equals(principal) ? stored : stored.withoutValue();
+    }
+
+    /** Forgets all values. Then no erased one stays in memory, and a foreign write is noticed. */
+    void forgetValues() {
+        recent.clear();
+        recentWeight = 0;
+    }
+
+    @Override
+    public void lookUp(List<RowKey> keys, StoredRow.Visitor visitor) throws IOException {
+        flush();
+        StoredRow.readAll(server, null, keys.stream(), visitor);
     }
 
     @Override
     public RowStore.Cursor scan(TableName table) throws IOException {
         flush();
         cache.clear();
-        return RowStore.Cursor.of(server.now(), table);
+        forgetValues();
+        return RowStore.Cursor.of(server.now(), table, KeyRange.all());
     }
 
-    /** Without authentication, writers cannot be told apart. */
-    private boolean isForeign(String writer) throws IOException {
-        if (!writer.isEmpty() && principal.isEmpty()) {
-            principal = server.execute(AccountCalls.caller().orEmpty(ErrorCode.values()))
-                    .orElse("");
-        }
-        return !writer.isEmpty() && !writer.equals(principal);
+    @Override
+    public void store(FollowState next) throws IOException {
+        flush();
+        store(position().with(next));
     }
 
     /** Writes what is queued, and a position that belongs to no part. */
     void store(Position next) throws IOException {
         flush();
         if (!next.equals(position)) {
-            try {
-                List<Write> writes =
-                        new ArrayList<>(List.of(put(name.position(), Position.KEY, next.toJson(), sequence)));
-                addState(writes, position, next);
-                sequence = server.execute(IdempotentWriter.call(writes, Author.NONE, true))
-                        .commit()
-                        .sequence();
-                position = next;
-            } catch (RefusedException e) {
-                throw new OvertakenException(requireConflict(e));
-            }
+            changeState(next, null);
         }
+    }
+
+    @Override
+    public void record(FollowState next, String kind, Map<String, String> details) throws IOException {
+        flush();
+        record(position().with(next), kind, details);
+    }
+
+    private void record(Position next, String kind, Map<String, String> details) throws IOException {
+        changeState(next, new Part(next, kind, "", 1, true, details, Author.NONE, List.of(), new Notes()));
+    }
+
+    /** Writes a part of a comparison. It may change the state of its own table. */
+    void record(
+            Position next,
+            String kind,
+            long number,
+            boolean complete,
+            Map<String, String> details,
+            List<RowWrite> rows,
+            Notes notes)
+            throws IOException {
+        flush();
+        String key = Part.keyAt(next, sequence + 1);
+        enqueue(new Part(next, kind, key, number, complete, details, Author.NONE, rows, notes));
+        flush();
+        rows.forEach(row -> recent.remove(row.key()));
     }
 
     /** Records that the ledger may lack changes. A gap begins an epoch. */
     void recordGap(Position next, String cause) throws IOException {
-        FollowState old = next.state();
-        FollowState state =
-                new FollowState(old.identity(), old.epoch() + 1, old.publication(), old.tables(), old.incidents());
+        assert !hasQueued() : "the position would leave out the parts that wait";
         Map<String, String> details = Map.of(
                 "cause",
                 JsonText.quote(cause),
                 "after",
                 JsonText.quote(Source.lsnText(position == null ? 0 : position.lsn())));
-        add(new Part(
-                next.with(state.after(Part.GAP, cause)),
-                Part.GAP,
-                0,
-                1,
-                true,
-                details,
-                Author.NONE,
-                List.of(),
-                new Notes()));
-        flush();
+        record(next.with(next.state().afterGap(cause)), Part.GAP, details);
         progress.note("recorded a gap in '" + name.transactions() + "': " + cause);
+    }
+
+    /**
+     * Writes a position with its state. The states of thousands of tables need several batches. The last one has the record of
+     * the source and that of the part, so a restart before it does the same work again.
+     */
+    private void changeState(Position next, @Nullable Part part) throws IOException {
+        List<Write> writes = new ArrayList<>();
+        int weight = 0;
+        for (Write state : changedTables(position, next)) {
+            if (weight > STATES_WEIGHT_MAX) {
+                commit(position, writes);
+                writes.clear();
+                weight = 0;
+            }
+            writes.add(state);
+            weight += 512 + Objects.requireNonNull(state.value()).length;
+        }
+        addSource(writes, position, next);
+        if (part != null) {
+            writes.add(put(
+                    name.transactions(), Part.keyAt(next, sequence + 1), part.toJson(Set.of(), part.notes()), null));
+        }
+        commit(next, writes);
+        position = next;
+    }
+
+    /** @param at null only before the first position */
+    private void commit(@Nullable Position at, List<Write> writes) throws IOException {
+        List<Write> all = new ArrayList<>(writes);
+        if (at != null) {
+            all.add(0, put(name.position(), Position.KEY, at.toJson(), sequence));
+        }
+        try {
+            long first = server.execute(IdempotentWriter.call(all, Author.NONE, true))
+                    .commit()
+                    .sequence();
+            sequence = at == null ? sequence : first;
+        } catch (RefusedException e) {
+            throw new OvertakenException(requireConflict(e));
+        }
     }
 
     void flush() throws IOException {
@@ -230,12 +364,19 @@ final class LedgerWriter implements RowStore {
             cache.clear();
             cacheWeight = 0;
         }
+        if (recentWeight > CACHE_WEIGHT_MAX) {
+            forgetValues();
+        }
     }
 
     private void load(List<Batch> batches) throws IOException {
         Stream<RowKey> keys =
                 batches.stream().flatMap(batch -> batch.parts.stream()).flatMap(Part::keysToRead);
-        cache.putAll(StoredRow.readAll(server, null, keys.filter(key -> !cache.containsKey(key))));
+        StoredRow.readAll(
+                server,
+                null,
+                keys.filter(key -> !cache.containsKey(key)),
+                (key, stored) -> cache.put(key, stored.withoutValue()));
     }
 
     /** The first batches of the queue, as many as fit into a request. */
@@ -245,7 +386,9 @@ final class LedgerWriter implements RowStore {
             Batch batch = queue.get(length);
             writes += batch.keys.size() + batch.parts.size() + 2;
             weight += batch.weight;
-            if (writes > Part.ROWS_MAX || weight > Part.WEIGHT_MAX) {
+            if (writes > Part.ROWS_MAX
+                    || weight > Part.WEIGHT_MAX
+                    || batch.second() != queue.get(0).second()) {
                 break;
             }
         }
@@ -265,6 +408,7 @@ final class LedgerWriter implements RowStore {
                     throw new OvertakenException(conflict);
                 }
                 chain.forEach(batch -> batch.keys.forEach(cache::remove));
+                forgetValues();
             }
         }
     }
@@ -324,14 +468,36 @@ final class LedgerWriter implements RowStore {
             records.add(put(name.transactions(), part.key(), part.toJson(written.keySet(), notes), null));
             progress.warnOf(notes);
         }
-        addState(writes, before, next);
+        writes.addAll(changedTables(before, next));
+        addSource(writes, before, next);
         writes.addAll(records);
         return new BulkCalls.Batch(writes, batch.last().author());
     }
 
-    private void addState(List<Write> writes, @Nullable Position before, Position next) {
-        if (before == null || !next.state().equals(before.state())) {
-            writes.add(put(name.position(), Position.STATE_KEY, next.state().toJson(), null));
+    private List<Write> changedTables(@Nullable Position before, Position next) {
+        boolean all = before == null || before.state().legacy();
+        Map<TableName, TableState> old =
+                before == null || all ? Map.of() : before.state().tables();
+        List<Write> writes = new ArrayList<>();
+        if (!next.state().tables().equals(old)) {
+            next.state().tables().forEach((table, state) -> {
+                if (!state.equals(old.get(table))) {
+                    writes.add(put(name.position(), Position.TABLE_PREFIX + table, state.toJson(), null));
+                }
+            });
+        }
+        return writes;
+    }
+
+    private void addSource(List<Write> writes, @Nullable Position before, Position next) {
+        if (before != null && next.state().equals(before.state())) {
+            return;
+        }
+        byte[] json = next.state().toJson();
+        if (before == null
+                || before.state().legacy()
+                || !Arrays.equals(json, before.state().toJson())) {
+            writes.add(put(name.position(), Position.STATE_KEY, json, null));
         }
     }
 
@@ -363,6 +529,12 @@ final class LedgerWriter implements RowStore {
                     expect(key, StoredRow.of(sequence + rows, write.value()));
                 }
             }
+        }
+        for (Part part : batch.parts) {
+            progress.marked(part.notes()
+                    .keys()
+                    .getOrDefault(Notes.Kind.DOUBTFUL, Set.of())
+                    .size());
         }
         progress.wrote(rows);
     }

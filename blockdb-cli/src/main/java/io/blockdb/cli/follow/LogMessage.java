@@ -29,8 +29,15 @@ sealed interface LogMessage {
     record Keepalive(long lsn) implements LogMessage {}
 
     /** @param identity the columns that the log has of an old row */
-    record Relation(long oid, String name, boolean fullIdentity, List<RowFormat.Column> columns, Set<String> identity)
+    record Relation(long oid, boolean fullIdentity, List<RowFormat.Column> columns, Set<String> identity)
             implements LogMessage {}
+
+    /**
+     * A user's type that the next relation has.
+     *
+     * @param builtIn the name of the type, or for a domain of its base type, if that is PostgreSQL's own; otherwise empty
+     */
+    record Type(long oid, String builtIn) implements LogMessage {}
 
     /**
      * An insert, update or delete.
@@ -45,6 +52,19 @@ sealed interface LogMessage {
     /** What the application says about its transaction. */
     record Context(String text) implements LogMessage {}
 
+    /** About what it takes in the heap. */
+    default long weight() {
+        long weight = this instanceof Context context ? context.text().length() : 0;
+        if (this instanceof Change change) {
+            for (List<Cell> row : List.of(change.before(), change.after())) {
+                for (Cell cell : row) {
+                    weight += 16 + cell.text().length();
+                }
+            }
+        }
+        return weight;
+    }
+
     /** Returns null for a message that means nothing to a follower. */
     static @Nullable LogMessage decode(ByteBuffer in) throws SQLException {
         char type = (char) in.get();
@@ -55,14 +75,16 @@ sealed interface LogMessage {
             case 'I', 'U', 'D' -> change(type, in);
             case 'T' -> truncate(in);
             case 'M' -> context(in);
-            case 'O', 'Y' -> null;
+            case 'Y' -> type(in);
+            case 'O' -> null;
             default -> throw new SQLException("expected a message of pgoutput, found the type " + (int) type);
         };
     }
 
     private static Relation relation(ByteBuffer in) {
         long oid = id(in);
-        String name = string(in) + "." + string(in);
+        string(in); // its schema
+        string(in); // its name
         boolean full = in.get() == 'f';
         List<RowFormat.Column> columns = new ArrayList<>();
         Set<String> identity = new HashSet<>();
@@ -75,7 +97,13 @@ sealed interface LogMessage {
                 identity.add(column.name());
             }
         }
-        return new Relation(oid, name, full, columns, identity);
+        return new Relation(oid, full, columns, identity);
+    }
+
+    private static Type type(ByteBuffer in) {
+        long oid = id(in);
+        boolean builtIn = string(in).isEmpty();
+        return new Type(oid, builtIn ? string(in) : "");
     }
 
     private static Change change(char type, ByteBuffer in) {

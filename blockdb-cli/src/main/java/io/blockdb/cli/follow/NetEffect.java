@@ -18,10 +18,11 @@ final class NetEffect {
     /**
      * A row that these changes have written.
      *
+     * @param format that of the change which wrote it
      * @param origin its key before these changes
      * @param inserted whether they have also created it
      */
-    record Row(byte[] value, RowKey origin, boolean inserted) {}
+    record Row(byte[] value, RowFormat format, RowKey origin, boolean inserted) {}
 
     private static final class KeyEffect {
         /** Only a deferrable key has several rows for a while. */
@@ -46,6 +47,11 @@ final class NetEffect {
     /** Whether one more change fits into the part. It may touch two keys. */
     boolean hasRoom(int more) {
         return keys.size() + 2 <= Part.ROWS_MAX && weight + notes.weight() + more <= Part.WEIGHT_MAX;
+    }
+
+    /** Whether a change has written or deleted a row under the key. */
+    boolean touches(RowKey key) {
+        return keys.containsKey(key);
     }
 
     /** The row that was written under a key, or null. With a value, only a row that has this value counts. */

@@ -12,6 +12,8 @@ final class Notes {
         WITHHELD("the row's value was erased, so its changes are not written"),
         HASHED("the row has over 4 MB, so hashes replace its largest columns"),
         INCOMPLETE("the log lacks a long value, which a comparison will add"),
+        DOUBTFUL("the row before a change is unknown, so the change is marked."
+                + " REPLICA IDENTITY FULL on the table and its partitions avoids nearly all marks"),
         UPDATED_EVENT("an event was updated, and the ledger keeps its first value"),
         REUSED_EVENT_KEY("the ledger has another event under this key. To record this one, insert it under a new key");
 

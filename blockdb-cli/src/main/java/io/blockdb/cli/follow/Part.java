@@ -21,13 +21,14 @@ import java.util.stream.Stream;
  * A transaction or a comparison, or as much of one as fits into a batch. It gets a record in the table of transactions.
  *
  * @param position the position after it
+ * @param key that of its record
  * @param number counts the parts from 1
  * @param details further fields of its record, as JSON
  */
 record Part(
         Position position,
         String kind,
-        long lsn,
+        String key,
         long number,
         boolean complete,
         Map<String, String> details,
@@ -39,6 +40,17 @@ record Part(
     static final String COPY = "copy";
     static final String REPAIR = "repair";
     static final String GAP = "gap";
+
+    /** The rows as they were before a transaction, where the records differed from them. */
+    static final String MIGRATION = "migration";
+
+    /** A table has a new stamp or name, or its doubt begins. */
+    static final String SCHEMA = "schema";
+
+    static final String DROPPED = "dropped";
+
+    /** Earlier entries are those of release 0.3.0, which marked nothing. */
+    static final String TAKEOVER = "takeover";
 
     /** These leave room in a batch for the position, the record and a context. */
     static final int ROWS_MAX = WriteLimits.BATCH_OPERATIONS - 10;
@@ -62,9 +74,19 @@ record Part(
     }
 
     /** {@code EPOCH/LSN/PART} in fixed width, so that keys have the order of the log. */
-    String key() {
-        return padded(position.state().epoch(), 4) + "/"
-                + HexFormat.of().withUpperCase().toHexDigits(lsn) + "/" + padded(number, 8);
+    static String key(FollowState state, long lsn, long number) {
+        return padded(state.epoch(), 4) + "/" + HexFormat.of().withUpperCase().toHexDigits(lsn) + "/"
+                + padded(number, 8);
+    }
+
+    /**
+     * The key of a record that belongs to no transaction. It comes after the parts that a position has, and before the next.
+     *
+     * @param serial tells several records at one position apart, also across restarts
+     */
+    static String keyAt(Position position, long serial) {
+        Position.Partial partial = position.partial();
+        return key(position.state(), position.lsn(), partial == null ? 0 : partial.parts()) + "." + padded(serial, 16);
     }
 
     private static String padded(long value, int width) {

@@ -2,11 +2,29 @@ package io.blockdb.cli.follow;
 
 import io.blockdb.cli.postgres.SqlSession;
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The publication of a follower: the list of the tables whose changes PostgreSQL sends. */
 record Publication(Source source) {
+
+    /**
+     * The publication's row in the catalog.
+     *
+     * @param oid 0 if there is none
+     * @param version changes with its options, its owner or its name, even if the change is undone
+     */
+    record Version(long oid, long version, long owner) {
+
+        static final Version NONE = new Version(0, 0, 0);
+
+        /** A new owner explains a new version. Otherwise the options may have left changes out for a while. */
+        boolean isContinuedBy(Version later) {
+            return oid == later.oid && (version == later.version || (owner != 0 && owner != later.owner));
+        }
+    }
 
     private String name() {
         return source.name().inSource();
@@ -20,18 +38,29 @@ record Publication(Source source) {
 
     /** A slot cannot read the log of a time without its publication. */
     void requireSame(FollowState state) throws SQLException {
-        if (oid() != state.publication()) {
-            throw FollowException.lostLog("the publication " + name() + " was dropped");
+        if (oid() != state.publication().oid()) {
+            throw dropped();
         }
     }
 
-    /** Creates it or adds tables, and refuses one that leaves changes out. */
-    void publish(List<SourceTable> tables) throws SQLException {
+    FollowException dropped() {
+        return FollowException.lostLog("the publication " + name() + " was dropped");
+    }
+
+    /**
+     * Creates it or adds tables.
+     *
+     * @param others the tables that are followed already
+     * @param correct whether to correct a publication that leaves changes out. Otherwise it is refused
+     */
+    void publish(Collection<SourceTable> tables, Collection<SourceTable> others, boolean correct) throws SQLException {
+        String all = list(Stream.concat(others.stream(), tables.stream()).toList());
         String options = "(publish = 'insert, update, delete, truncate', publish_via_partition_root = true"
                 + (source.version() >= SourceCatalog.GENERATED_COLUMNS_VERSION
                         ? ", publish_generated_columns = stored);"
                         : ");");
-        String create = "CREATE PUBLICATION " + name() + " FOR TABLE " + list(tables) + " WITH " + options;
+        String create =
+                "CREATE PUBLICATION " + name() + (all.isEmpty() ? "" : " FOR TABLE " + all) + " WITH " + options;
         String alter = "ALTER PUBLICATION " + name();
         String subject = "the publication " + name();
         switch (source.sql().value("""
@@ -46,33 +75,27 @@ record Publication(Source source) {
             case "all" ->
                 throw FollowException.refusal(
                         subject + " must list its tables", "Run", "DROP PUBLICATION " + name() + ";", create);
-            case "options" ->
-                throw FollowException.refusal(subject + " leaves changes out", "Run", alter + " SET " + options);
+            case "options" -> {
+                mend(correct, subject + " leaves changes out", alter + " SET " + options);
+                publish(tables, others, correct);
+            }
             case "filters" ->
-                throw FollowException.refusal(
-                        subject + " has a row filter or a list of columns",
-                        "Run",
-                        alter + " SET TABLE " + list(tables) + ";");
+                mend(correct, subject + " has a row filter or a list of columns", alter + " SET TABLE " + all + ";");
             default -> {
-                String missing = list(tables.stream()
-                        .filter(table -> table.membership().isEmpty())
-                        .toList());
+                String missing = list(
+                        tables.stream().filter(table -> table.membership() == 0).toList());
                 if (!missing.isEmpty()) {
                     execute(alter + " ADD TABLE " + missing + ";");
                 }
             }
         }
-        for (SourceTable table : tables) {
-            String parent = source.sql().value("""
-                    SELECT prrelid::regclass FROM pg_publication_rel JOIN pg_partition_ancestors(?::oid) ON relid = prrelid
-                    WHERE prpubid = ?::oid AND prrelid <> ?::oid""", table.oid(), oid(), table.oid());
-            if (!parent.isEmpty()) {
-                throw FollowException.refusal(
-                        subject + " sends the rows of " + table.name() + " as those of " + parent,
-                        "Run",
-                        alter + " DROP TABLE " + parent + ";");
-            }
+    }
+
+    private void mend(boolean correct, String problem, String statement) throws SQLException {
+        if (!correct) {
+            throw FollowException.refusal(problem, "Run", statement);
         }
+        execute(statement);
     }
 
     private static String list(List<SourceTable> tables) {
@@ -80,11 +103,9 @@ record Publication(Source source) {
     }
 
     /** Removes a table, whatever its name is now. */
-    void remove(String membership) throws SQLException {
-        String table = source.sql()
-                .value(
-                        "SELECT prrelid::regclass FROM pg_publication_rel WHERE oid::text = split_part(?, '/', 1)",
-                        membership);
+    void remove(long membership) throws SQLException {
+        String table =
+                source.sql().value("SELECT prrelid::regclass FROM pg_publication_rel WHERE oid = ?::oid", membership);
         if (!table.isEmpty()) {
             execute("ALTER PUBLICATION " + name() + " DROP TABLE ONLY " + table + ";");
         }

@@ -19,10 +19,13 @@ final class Source implements AutoCloseable {
 
     private static final int VERSION_MIN = 14;
 
-    /** Values must have the same text on every connection, and no limit for applications may end a long copy. */
+    /**
+     * Values must have the same text on every connection, and no limit for applications may end a long copy. Chunks and stamps
+     * must use their indexes, whatever the statistics say.
+     */
     private static final String SETTINGS = """
             SET TimeZone = 'UTC'; SET DateStyle = 'ISO, YMD'; SET IntervalStyle = postgres; SET extra_float_digits = 1;
-            SET bytea_output = hex; SET lc_monetary = 'C'; SET jit = off;
+            SET bytea_output = hex; SET lc_monetary = 'C'; SET jit = off; SET enable_seqscan = off;
             SELECT set_config(name, '0', false) FROM pg_settings
             WHERE name IN ('lock_timeout', 'idle_session_timeout', 'transaction_timeout')""";
 

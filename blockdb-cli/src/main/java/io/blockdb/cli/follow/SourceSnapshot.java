@@ -1,58 +1,63 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.cli.postgres.SqlSession;
-import java.io.IOException;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import org.postgresql.copy.CopyOut;
 
-/** The source with exactly the commits before one LSN. */
+/**
+ * The source with exactly the commits before one LSN, for a check. It holds no lock on any table: each chunk imports it.
+ *
+ * <p>Only a new slot ties a snapshot to an LSN. Its creation waits for the open writers of all databases, so the follower
+ * needs no snapshot, and creates a slot only once.
+ */
 final class SourceSnapshot implements AutoCloseable {
 
     private static final int FAILOVER_VERSION = 17;
 
-    /** Below PostgreSQL's usual deadlock_timeout, so that the follower gives way and the application does not. */
-    private static final int LOCK_MILLIS = 100;
-
-    private final Source source;
     private final SqlSession sql;
     private final long lsn;
+    private final String name;
 
-    /**
-     * Creates a slot, which waits for the transactions that are writing.
-     *
-     * @param permanent whether that is the follower's own slot. Any other is dropped at once
-     */
-    SourceSnapshot(Source source, boolean permanent, FollowProgress progress) throws SQLException {
-        this.source = source;
-        String old = source.sql().value("""
-                SELECT string_agg(pid::text, ', ') FROM pg_stat_activity
-                WHERE backend_xid IS NOT NULL AND coalesce(xact_start < now() - interval '1 second', true)""");
-        if (!old.isEmpty()) {
-            progress.note("the snapshot waits for the open transactions of PostgreSQL's processes " + old);
-        }
+    SourceSnapshot(Source source, FollowProgress progress) throws SQLException {
+        announceWait(source, "the snapshot", progress);
         sql = source.connect();
         try (SqlSession replication = source.connectForReplication()) {
             List<String> slot = replication
-                    .run("CREATE_REPLICATION_SLOT "
-                            + (permanent ? source.name().inSource() : Source.temporarySlotName() + " TEMPORARY")
-                            + " LOGICAL pgoutput "
-                            + (permanent && source.version() >= FAILOVER_VERSION
-                                    ? "(SNAPSHOT 'export', FAILOVER)"
-                                    : "EXPORT_SNAPSHOT"))
+                    .run("CREATE_REPLICATION_SLOT " + Source.temporarySlotName()
+                            + " TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT")
                     .get(0);
             lsn = Source.lsn(slot.get(1));
             sql.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT "
                     + SqlSession.literal(slot.get(2)));
-            if (!permanent) {
-                replication.execute("DROP_REPLICATION_SLOT " + slot.get(0));
-            }
+            // Exported again, it outlives the slot.
+            name = sql.value("SELECT pg_export_snapshot()");
+            replication.execute("DROP_REPLICATION_SLOT " + slot.get(0));
         } catch (SQLException | RuntimeException e) {
             sql.close();
             throw e;
+        }
+    }
+
+    /** Creates the follower's own slot, and returns where it begins. */
+    static long createSlot(Source source, FollowProgress progress) throws SQLException {
+        announceWait(source, "the new slot", progress);
+        try (SqlSession replication = source.connectForReplication()) {
+            return Source.lsn(replication
+                    .run("CREATE_REPLICATION_SLOT " + source.name().inSource() + " LOGICAL pgoutput "
+                            + (source.version() >= FAILOVER_VERSION
+                                    ? "(SNAPSHOT 'nothing', FAILOVER)"
+                                    : "NOEXPORT_SNAPSHOT"))
+                    .get(0)
+                    .get(1));
+        }
+    }
+
+    private static void announceWait(Source source, String subject, FollowProgress progress) throws SQLException {
+        String old = source.sql().value("""
+                SELECT string_agg(pid::text, ', ') FROM pg_stat_activity
+                WHERE backend_xid IS NOT NULL AND coalesce(xact_start < now() - interval '1 second', true)""");
+        if (!old.isEmpty()) {
+            progress.note(subject + " waits for the open transactions of PostgreSQL's processes " + old);
         }
     }
 
@@ -60,40 +65,9 @@ final class SourceSnapshot implements AutoCloseable {
         return lsn;
     }
 
-    /** Keeps tables as they are. Returns false if one is locked or has changed: a rewritten table would look empty. */
-    boolean lock(List<SourceTable> tables) throws SQLException, IOException {
-        String names = tables.stream().map(SourceTable::sqlName).collect(Collectors.joining(", "));
-        return sql.executeWithin(LOCK_MILLIS, "LOCK " + names + " IN ACCESS SHARE MODE")
-                && new SourceCatalog(source).isCurrent(tables);
-    }
-
-    /** Starts a query whose rows arrive one by one, for {@link #nextRow}. */
-    CopyOut query(String select) throws SQLException {
-        return sql.driver().getCopyAPI().copyOut("COPY (" + select + ") TO STDOUT");
-    }
-
-    /** Reads a line in the text format of COPY. Returns null after the last. */
-    static @Nullable List<Cell> nextRow(CopyOut rows) throws SQLException {
-        byte[] line = rows.readFromCopy();
-        if (line == null) {
-            return null;
-        }
-        List<Cell> cells = new ArrayList<>();
-        for (int at = 0; at < line.length; at++) {
-            boolean isNull = line[at] == '\\' && line[at + 1] == 'N';
-            int from = at;
-            int end = at;
-            for (; line[at] != '\t' && line[at] != '\n'; at++) {
-                byte next = line[at];
-                if (next == '\\') {
-                    int control = "btnvfr".indexOf(line[++at]);
-                    next = control < 0 ? line[at] : (byte) ('\b' + control);
-                }
-                line[end++] = next;
-            }
-            cells.add(isNull ? Cell.NULL : Cell.of(line, from, end - from));
-        }
-        return cells;
+    /** For {@code SET TRANSACTION SNAPSHOT}. */
+    String name() {
+        return name;
     }
 
     @Override

@@ -16,7 +16,9 @@ import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -40,6 +42,13 @@ record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
     /** The value of an erased row under its new key. Without it, the next update would bring the row back. */
     static final byte[] WITHHELD = "{\"$withheld\":\"erased under an earlier key\"}".getBytes(UTF_8);
 
+    /** How many bytes of values a read ahead keeps. */
+    private static final int AHEAD_BYTES_MAX = 4 << 20;
+
+    interface Visitor {
+        void visit(RowKey key, StoredRow stored) throws IOException;
+    }
+
     static StoredRow of(long sequence, byte @Nullable [] value) {
         return value == null ? ABSENT : new StoredRow(sequence, Arrays.equals(value, WITHHELD), value);
     }
@@ -56,39 +65,64 @@ record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
     }
 
     /**
-     * Reads many records, without their values.
+     * Reads many records, page by page. The visitor also gets the absent ones.
      *
      * @param at null for the present
      */
-    static Map<RowKey, StoredRow> readAll(RemoteDatabase server, @Nullable Cut at, Stream<RowKey> keys)
+    static void readAll(RemoteDatabase server, @Nullable Cut at, Stream<RowKey> keys, Visitor visitor)
+            throws IOException {
+        for (List<RowKey> rest : byTable(keys)) {
+            while (!rest.isEmpty()) {
+                rest = rest.subList(readPage(server, at, rest, visitor), rest.size());
+            }
+        }
+    }
+
+    /** Reads one record, and of other ones as many as one request for each table brings. */
+    static Map<RowKey, StoredRow> readAhead(RemoteDatabase server, @Nullable Cut at, RowKey key, Stream<RowKey> others)
             throws IOException {
         Map<RowKey, StoredRow> rows = new HashMap<>();
-        for (List<RowKey> rest :
-                keys.distinct().collect(Collectors.groupingBy(RowKey::table)).values()) {
-            TableName table = rest.get(0).table();
-            rest.forEach(key -> rows.put(key, ABSENT));
-            while (!rest.isEmpty()) {
-                List<byte[]> page = rest.stream()
-                        .limit(PagedQuery.PAGE_MAX)
-                        .map(RowKey::bytes)
-                        .toList();
-                BulkCalls.Found found =
-                        server.execute(BulkCalls.lookup(table, page, at)).orElse(null);
-                if (found == null) {
-                    break;
-                }
-                found.entries().stream()
-                        .map(Entry::revision)
-                        .forEach(each -> rows.put(new RowKey(table, each.key()), of(each).withoutValue()));
-                rest = rest.subList(found.count(), rest.size());
-            }
-            // An older server reads one key at a time.
-            for (RowKey key : rest) {
-                Moment moment = Task.await(server.store().read(at == null ? ReadPoint.NOW : ReadPoint.NOW.cut(at)));
-                rows.put(key, read(moment, key).withoutValue());
+        long bytes = 0;
+        for (List<RowKey> keys : byTable(Stream.concat(Stream.of(key), others))) {
+            if (bytes < AHEAD_BYTES_MAX) {
+                readPage(server, at, keys, rows::put);
+                bytes = rows.values().stream().mapToLong(StoredRow::bytes).sum();
             }
         }
         return rows;
+    }
+
+    private static Collection<List<RowKey>> byTable(Stream<RowKey> keys) {
+        return keys.distinct()
+                .collect(Collectors.groupingBy(RowKey::table, LinkedHashMap::new, Collectors.toList()))
+                .values();
+    }
+
+    /** Reads the first of some keys of one table, and returns how many that were. The server limits a page's bytes. */
+    private static int readPage(RemoteDatabase server, @Nullable Cut at, List<RowKey> keys, Visitor visitor)
+            throws IOException {
+        TableName table = keys.get(0).table();
+        List<byte[]> page =
+                keys.stream().limit(PagedQuery.PAGE_MAX).map(RowKey::bytes).toList();
+        BulkCalls.Found found =
+                server.execute(BulkCalls.lookup(table, page, at)).orElse(null);
+        if (found == null) {
+            // An older server reads one key at a time.
+            Moment moment = Task.await(server.store().read(at == null ? ReadPoint.NOW : ReadPoint.NOW.cut(at)));
+            visitor.visit(keys.get(0), read(moment, keys.get(0)));
+            return 1;
+        }
+        Map<RowKey, StoredRow> present = new HashMap<>();
+        found.entries()
+                .forEach(entry -> present.put(new RowKey(table, entry.revision().key()), of(entry.revision())));
+        for (RowKey key : keys.subList(0, found.count())) {
+            visitor.visit(key, present.getOrDefault(key, ABSENT));
+        }
+        return found.count();
+    }
+
+    int bytes() {
+        return value == null ? 0 : value.length;
     }
 
     boolean exists() {

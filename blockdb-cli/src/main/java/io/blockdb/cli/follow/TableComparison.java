@@ -1,16 +1,15 @@
 package io.blockdb.cli.follow;
 
+import io.blockdb.base.TableName;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
-import org.postgresql.copy.CopyOut;
 
-/** Merges the sorted rows of a snapshot with the records of their table. It holds one row and one page of records. */
-record TableComparison(Source source, SourceSnapshot snapshot, RowStore store, FollowProgress progress) {
+/** Compares the rows of one table with their records, for a repair and for the check. */
+record TableComparison(RowStore store, TableName table, boolean events) {
 
     enum Outcome {
         EQUAL,
@@ -31,52 +30,42 @@ record TableComparison(Source source, SourceSnapshot snapshot, RowStore store, F
     }
 
     interface Listener {
-        /** @param value null if the source has no such row */
-        void found(Outcome outcome, RowKey key, RowFormat.@Nullable Value value, StoredRow stored) throws IOException;
+        void found(Outcome outcome, RowKey key, RowFormat.Value value, StoredRow stored) throws IOException;
     }
 
-    void run(SourceTable table, boolean events, Listener listener) throws IOException, SQLException {
-        RowFormat format = new RowFormat(table.columns(), table.key().columns(), new TypeConverters(source));
-        long estimate = Long.parseLong(source.sql()
-                .value(
-                        "SELECT coalesce(sum(reltuples), 0)::int8 FROM pg_class WHERE oid = ANY (?::oid[]) AND relkind = 'r' AND reltuples > 0",
-                        table.members().stream().mapToLong(Long::longValue).toArray()));
-        RowStore.Cursor records = store.scan(table.name());
-        RowStore.Row record = records.next();
-        CopyOut rows = snapshot.query(format.sortedQuery(table));
-        List<Cell> row = SourceSnapshot.nextRow(rows);
-        for (long done = 0; row != null; row = SourceSnapshot.nextRow(rows)) {
-            RowKey key = new RowKey(table.name(), format.key(row));
-            for (;
-                    record != null && Arrays.compareUnsigned(record.key().bytes(), key.bytes()) < 0;
-                    record = records.next()) {
-                listener.found(events ? Outcome.DELETED_EVENT : Outcome.EXTRA, record.key(), null, record.stored());
-            }
+    /** The rows of a chunk by their keys, in its order. */
+    Map<RowKey, List<Cell>> keyed(ChunkReader.Chunk chunk) {
+        Map<RowKey, List<Cell>> rows = new LinkedHashMap<>();
+        chunk.rows().forEach(row -> rows.put(new RowKey(table, chunk.format().key(row)), row));
+        return rows;
+    }
+
+    void compare(RowFormat format, Map<RowKey, List<Cell>> rows, Listener listener) throws IOException {
+        store.lookUp(List.copyOf(rows.keySet()), (key, stored) -> {
+            List<Cell> row = Objects.requireNonNull(rows.get(key));
             RowFormat.Value value = format.value(row, Map.of());
-            if (record != null && record.key().equals(key)) {
-                listener.found(compare(format, row, value, record.stored(), events), key, value, record.stored());
-                record = records.next();
-            } else {
-                listener.found(Outcome.MISSING, key, value, StoredRow.ABSENT);
-            }
-            progress.showComparing(source, table.name(), ++done, estimate);
-        }
-        for (; record != null; record = records.next()) {
-            listener.found(events ? Outcome.DELETED_EVENT : Outcome.EXTRA, record.key(), null, record.stored());
-        }
+            listener.found(outcome(format, row, value, stored), key, value, stored);
+        });
     }
 
-    private static Outcome compare(
-            RowFormat format, List<Cell> row, RowFormat.Value value, StoredRow stored, boolean event) {
+    /** What it means if a record has no row. */
+    Outcome withoutRow() {
+        return events ? Outcome.DELETED_EVENT : Outcome.EXTRA;
+    }
+
+    private Outcome outcome(RowFormat format, List<Cell> row, RowFormat.Value value, StoredRow stored) {
         byte[] json = stored.value();
         if (json == null || stored.erased()) {
-            return Outcome.ERASED;
+            return stored.exists() ? Outcome.ERASED : Outcome.MISSING;
         }
         if (Arrays.equals(json, value.json())) {
             return value.hashed() ? Outcome.HASHED : Outcome.EQUAL;
         }
-        if (!event) {
-            return format.matchesByHash(row, json) ? Outcome.HASHED : Outcome.CHANGED;
+        if (!events) {
+            if (!format.isRecordOf(row, value, json, true)) {
+                return Outcome.CHANGED;
+            }
+            return value.hashed() || !RowFormat.lacksOnlyNulls(json, value.json()) ? Outcome.HASHED : Outcome.EQUAL;
         }
         Map<String, String> then = JsonText.fields(json);
         Map<String, String> now = JsonText.fields(value.json());

@@ -1,108 +1,334 @@
 package io.blockdb.cli.follow;
 
-import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import io.blockdb.cli.follow.columns.HashSecret;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.EnumSet;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the differences between a snapshot and the ledger. The first copy is the repair of an empty table. */
+/**
+ * Ends the doubt of one table while the stream goes on. It writes the differences between rows and records, without a user. The
+ * first copy is the repair of an empty table.
+ *
+ * <p>It works in steps, and the stream passes a watermark between two steps. A chunk is read in one step and applied in the
+ * next. By then, the stream has applied every change that the chunk has seen. So if a key is still stale, nobody has changed
+ * its row since the cut, and the chunk has that row as it is at the position. A fresh key needs nothing from the chunk, apart
+ * from unknown values. A record that is stale after the last chunk has no row.
+ *
+ * <p>Threading: one thread at a time.
+ */
 final class TableRepair {
 
     /** Smaller than a batch may be, so that a copy leaves the server to others too. */
     private static final int ROWS_MAX = 5_000;
 
-    private final TableComparison comparison;
+    /** How many records a step scans. */
+    private static final int SCAN_MAX = 20_000;
+
+    enum Step {
+        /** The next step must wait for a watermark. */
+        WORKED,
+        /** The table is locked or being altered. */
+        BLOCKED,
+        DONE
+    }
+
+    /** The comparison cannot go on until a person acts. It has written nothing wrong, and other tables are not affected. */
+    static final class HaltException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        final FollowException refusal;
+
+        HaltException(FollowException refusal) {
+            super(refusal);
+            this.refusal = refusal;
+        }
+    }
+
+    private enum Phase {
+        /** Looks for stale and erased records. */
+        SURVEY,
+        CHUNKS,
+        /** Finds the records without a row. */
+        SWEEP
+    }
+
+    private final Source source;
+    private final StampWatcher watcher;
     private final LedgerWriter writer;
+    private final HashSecret secret;
     private final FollowProgress progress;
+    private final TableName name;
+    private final Freshness freshness;
+    private final Doubt doubt;
+    private final TableComparison comparison;
+
+    /** Whether a migration of a whole table may have changed its keys. */
+    private final boolean rewritten;
+
+    private Phase phase = Phase.SURVEY;
+    private RowStore.@Nullable Cursor records;
+    private ChunkReader reader;
+    private ChunkReader.@Nullable Chunk chunk;
+    private long disturbancesAtChunk;
+    private long disturbancesAtPass;
+
+    /** If there is none, a stale key has no record, and nothing is left to delete. That keeps a first copy quick. */
+    private boolean hasStaleRecords;
+
+    /** Null unless the present pass only looks for an erased row under a new key. */
+    private @Nullable Probe probe;
+
+    private Position position;
     private List<RowWrite> rows = new ArrayList<>();
     private Notes notes = new Notes();
     private int weight;
     private long parts;
+    private long compared;
     private long differences;
 
-    /** The ledger must be at the LSN of the snapshot. */
-    TableRepair(Source source, SourceSnapshot snapshot, LedgerWriter writer, FollowProgress progress) {
-        this.comparison = new TableComparison(source, snapshot, writer, progress);
-        this.writer = writer;
-        this.progress = progress;
-    }
-
-    void run(SourceTable table) throws IOException, SQLException {
-        TableName name = table.name();
-        FollowState before = writer.position().state();
-        boolean events = before.table(name).events();
-        FollowState.Status status = before.table(name).status();
-        boolean first = status == FollowState.Status.NEW;
-        progress.note(first ? "copying " + name : "comparing " + name + ": " + status.cause);
-        FollowState during = before.with(table, events, table.key(), status);
-        requireErasedRowsInPlace(table, events, status);
-        differences = 0;
-        comparison.run(table, events, (outcome, key, value, stored) -> {
-            if (outcome.differs() || outcome == TableComparison.Outcome.ERASED) {
-                RowWrite row = new RowWrite(
-                        key,
-                        value == null ? null : value.json(),
-                        key,
-                        events ? RowWrite.Mode.EVENT : RowWrite.Mode.REPLACE);
-                if (rows.size() == ROWS_MAX || weight + notes.weight() + row.weight() > Part.WEIGHT_MAX) {
-                    write(during, name, status, false);
-                }
-                if (!outcome.differs() || (events && stored.exists())) {
-                    notes.add(outcome.differs() ? Notes.Kind.REUSED_EVENT_KEY : Notes.Kind.WITHHELD, key);
-                } else {
-                    add(row, stored, value != null && value.hashed());
-                }
-            }
-        });
-        FollowState after = during.with(table, events, table.key(), FollowState.Status.FOLLOWED);
-        String result = CountFormat.format(differences, "row") + " of " + name;
-        write(
-                first || differences == 0 ? after : after.after(Part.REPAIR, result + " (" + status.cause + ")"),
-                name,
-                status,
-                true);
-        progress.note((first ? "copied " : "repaired ") + result);
-    }
-
     /** Keys can change without a message in the log. An erased row would then look like a new one. */
-    private void requireErasedRowsInPlace(SourceTable table, boolean events, FollowState.Status status)
-            throws IOException, SQLException {
-        boolean rewritten = status == FollowState.Status.CHANGED && !table.partitioned();
-        RowKey erased = status == FollowState.Status.UNCERTAIN || (events && !rewritten)
-                ? null
-                : findErased(writer, table.name());
-        if (erased == null) {
+    private static final class Probe {
+        final RowKey erased;
+        final KeySet present = new KeySet();
+        boolean foundNewRow;
+
+        Probe(RowKey erased) {
+            this.erased = erased;
+        }
+    }
+
+    /** The stream must have passed the table's cut. */
+    TableRepair(
+            Source source,
+            StampWatcher watcher,
+            LedgerWriter writer,
+            HashSecret secret,
+            FollowProgress progress,
+            TableName name) {
+        this.source = source;
+        this.watcher = watcher;
+        this.writer = writer;
+        this.secret = secret;
+        this.progress = progress;
+        this.name = name;
+        freshness = Objects.requireNonNull(watcher.freshness(name));
+        assert freshness.isPastCut();
+        doubt = Objects.requireNonNull(state().doubt());
+        comparison = new TableComparison(writer, name, state().events());
+        SourceTable table = watcher.found(name);
+        rewritten = doubt.cause() == Doubt.Cause.MIGRATION && table != null && !table.partitioned();
+        reader = new ChunkReader(source, secret, null);
+        position = writer.position();
+    }
+
+    private TableState state() {
+        return writer.state().table(name);
+    }
+
+    /** Whether no new cause of doubt has made its work useless. */
+    boolean isCurrent() {
+        return freshness.equals(watcher.freshness(name));
+    }
+
+    /**
+     * Does a bounded piece of the work.
+     *
+     * @param reached between two transactions, and after a watermark that was emitted after the last step
+     */
+    Step step(Position reached) throws IOException, SQLException, HaltException {
+        assert isCurrent() && reached.partial() == null;
+        position = reached;
+        SourceTable table = watcher.found(name);
+        if (table == null) {
+            recordDrop();
+            return Step.DONE;
+        }
+        requireComparable(table);
+        if (phase == Phase.SURVEY && !survey()) {
+            return Step.WORKED;
+        }
+        if (chunk != null) {
+            apply(chunk);
+            reader.pass(chunk);
+            phase = chunk.last() ? Phase.SWEEP : Phase.CHUNKS;
+            chunk = null;
+            progress.showComparing(source, name, compared, table.estimate());
+        }
+        if (phase == Phase.SWEEP && sweep()) {
+            if (probe == null && freshness.disturbances() == disturbancesAtPass) {
+                finish();
+                return Step.DONE;
+            }
+            // After a probe comes the real pass. After a disturbed one, another fills the unknown values that are left.
+            probe = null;
+            beginPass();
+        }
+        if (!rows.isEmpty() || !notes.keys().isEmpty()) {
+            write(writer.state(), false);
+        }
+        return phase == Phase.CHUNKS ? readChunk(table) : Step.WORKED;
+    }
+
+    private void requireComparable(SourceTable table) throws HaltException {
+        Stamp stamp = table.stamp();
+        if (table.problem() != null) {
+            throw new HaltException(table.problem());
+        } else if (state().choice()
+                .forRows(stamp.numberedColumns(), stamp.key(), secret)
+                .exposesKey()) {
+            throw new HaltException(FollowException.refusal(
+                    "the key " + stamp.key() + " of " + name + " has a column that is left out",
+                    "Give the table another key, or run follow with --remove --table " + name));
+        }
+    }
+
+    /** The cut has passed, so the ledger has the table's last change. */
+    private void recordDrop() throws IOException {
+        writer.store(position);
+        writer.record(
+                writer.state().with(name, state().ended(TableState.Status.DROPPED)),
+                Part.DROPPED,
+                Map.of("table", JsonText.quote(name.toString())));
+        watcher.ended(name);
+        progress.note(state().sourceName() + " was dropped. Its records stay in '" + name + "'");
+    }
+
+    /** Returns whether it is done. */
+    private boolean survey() throws IOException, HaltException {
+        if (records == null) {
+            progress.note(isCopy() ? "copying " + name : "comparing " + name + ": " + doubt.cause().text);
+            records = writer.scan(name);
+        }
+        boolean rekeyed = !state().stamp().hasKeyOf(doubt.before());
+        boolean keysMayDiffer =
+                rekeyed || (doubt.cause() != Doubt.Cause.UNCERTAIN && (rewritten || !comparison.events()));
+        for (int left = SCAN_MAX; probe == null && (keysMayDiffer || !hasStaleRecords); left--) {
+            if (left == 0) {
+                return false;
+            }
+            RowStore.Row record = records.next();
+            if (record == null) {
+                break;
+            }
+            hasStaleRecords = hasStaleRecords || !freshness.isFresh(record.key());
+            if (record.stored().erased() && rekeyed) {
+                throw halt(record.key(), "under the new key");
+            } else if (record.stored().erased() && keysMayDiffer) {
+                probe = new Probe(record.key());
+                hasStaleRecords = true;
+            }
+        }
+        beginPass();
+        return true;
+    }
+
+    private void beginPass() {
+        if (probe == null) {
+            freshness.clearErasures();
+        }
+        phase = Phase.CHUNKS;
+        records = null;
+        reader = new ChunkReader(source, secret, null);
+        disturbancesAtPass = freshness.disturbances();
+        compared = 0;
+    }
+
+    private Step readChunk(SourceTable table) throws IOException, SQLException {
+        disturbancesAtChunk = freshness.disturbances();
+        ChunkReader.Chunk read = reader.read(table, state().choice());
+        watcher.read(List.of(name));
+        chunk = isCurrent() && state().stamp().equals(table.stamp()) ? read : null;
+        return chunk == null ? Step.BLOCKED : Step.WORKED;
+    }
+
+    private void apply(ChunkReader.Chunk read) throws IOException {
+        compared += read.rows().size();
+        RowFormat format = read.format();
+        Map<RowKey, List<Cell>> stale = new LinkedHashMap<>();
+        Map<RowKey, List<Cell>> fresh = new LinkedHashMap<>();
+        Probe probing = probe;
+        for (Map.Entry<RowKey, List<Cell>> row : comparison.keyed(read).entrySet()) {
+            RowKey key = row.getKey();
+            boolean isStale =
+                    probing == null ? freshness.refresh(key) : probing.present.add(key) && !freshness.isFresh(key);
+            (isStale ? stale : fresh).put(key, row.getValue());
+        }
+        if (probing != null) {
+            writer.lookUp(List.copyOf(stale.keySet()), (key, stored) -> probing.foundNewRow |= !stored.exists());
             return;
         }
-        AtomicReference<RowKey> suspect = new AtomicReference<>();
-        Set<TableComparison.Outcome> outcomes = EnumSet.noneOf(TableComparison.Outcome.class);
-        comparison.run(table, events, (outcome, key, value, stored) -> {
-            outcomes.add(outcome);
-            if (value == null && (stored.erased() || rewritten)) {
-                suspect.set(stored.erased() ? key : erased);
+        if (hasStaleRecords) {
+            comparison.compare(format, stale, this::repair);
+        } else {
+            for (Map.Entry<RowKey, List<Cell>> row : stale.entrySet()) {
+                add(row.getKey(), format.value(row.getValue(), Map.of()), StoredRow.ABSENT);
             }
-        });
-        RowKey moved = suspect.get();
-        if (moved != null && outcomes.contains(TableComparison.Outcome.MISSING)) {
-            throw wouldComeBack(moved, events, "if its row has a new key");
+        }
+        // A value that is still unknown was set by no change since the cut. So the chunk has it, however old it is.
+        if (freshness.hasIncomplete() && freshness.disturbances() == disturbancesAtChunk) {
+            writer.lookUp(List.copyOf(fresh.keySet()), (key, stored) -> {
+                byte[] json = stored.value();
+                if (json != null && RowFormat.isIncomplete(json)) {
+                    RowFormat.Value filled = format.fill(json, Objects.requireNonNull(fresh.get(key)));
+                    if (!Arrays.equals(filled.json(), json)) {
+                        add(key, filled, stored);
+                    }
+                }
+            });
         }
     }
 
-    static @Nullable RowKey findErased(RowStore store, TableName table) throws IOException {
-        RowStore.Cursor records = store.scan(table);
-        RowStore.Row row = records.next();
-        while (row != null && !row.stored().erased()) {
-            row = records.next();
+    private void repair(TableComparison.Outcome outcome, RowKey key, RowFormat.Value value, StoredRow stored)
+            throws IOException {
+        if (outcome == TableComparison.Outcome.ERASED
+                || (outcome.differs() && comparison.events() && stored.exists())) {
+            makeRoom(key.weight());
+            notes.add(outcome.differs() ? Notes.Kind.REUSED_EVENT_KEY : Notes.Kind.WITHHELD, key);
+        } else if (outcome.differs()) {
+            add(key, value, stored);
         }
-        return row == null ? null : row.key();
+    }
+
+    /** Returns whether it is done. A record that was stale when the scan began, and still is, has not changed. */
+    private boolean sweep() throws IOException, HaltException {
+        if (!hasStaleRecords || (probe == null ? comparison.events() : !probe.foundNewRow)) {
+            return true;
+        }
+        if (records == null) {
+            records = writer.scan(name);
+        }
+        for (int left = SCAN_MAX; left > 0; left--) {
+            RowStore.Row record = records.next();
+            if (record == null) {
+                // Later passes meet only fresh keys.
+                hasStaleRecords = probe != null;
+                return true;
+            }
+            RowKey key = record.key();
+            if (freshness.isFresh(key)) {
+                continue;
+            }
+            if (probe == null) {
+                add(key, null, record.stored());
+            } else if (!probe.present.contains(key) && (record.stored().erased() || rewritten)) {
+                throw halt(record.stored().erased() ? key : probe.erased, "if its row has a new key");
+            }
+        }
+        return false;
+    }
+
+    private HaltException halt(RowKey erased, String how) {
+        return new HaltException(wouldComeBack(erased, comparison.events(), how));
     }
 
     static FollowException wouldComeBack(RowKey erased, boolean event, String how) {
@@ -113,30 +339,53 @@ final class TableRepair {
                         : "Delete or clean the row in PostgreSQL, delete the record in BlockDB, and repeat this command");
     }
 
-    private void add(RowWrite row, StoredRow stored, boolean hashed) {
-        writer.expect(row.key(), stored);
+    /** @param value null for a delete */
+    private void add(RowKey key, RowFormat.@Nullable Value value, StoredRow stored) throws IOException {
+        RowWrite row = new RowWrite(
+                key,
+                value == null ? null : value.json(),
+                key,
+                comparison.events() ? RowWrite.Mode.EVENT : RowWrite.Mode.REPLACE);
+        makeRoom(row.weight());
+        writer.expect(key, stored);
         rows.add(row);
         weight += row.weight();
         differences++;
-        if (hashed) {
-            notes.add(Notes.Kind.HASHED, row.key());
+        if (value != null && value.hashed()) {
+            notes.add(Notes.Kind.HASHED, key);
         }
     }
 
-    private void write(FollowState state, TableName table, FollowState.Status status, boolean complete)
-            throws IOException {
-        // A commit may begin at the LSN of the snapshot, but never one byte before it.
-        writer.add(new Part(
-                writer.position().with(state),
-                status == FollowState.Status.NEW ? Part.COPY : Part.REPAIR,
-                comparison.snapshot().lsn() - 1,
-                ++parts,
-                complete,
-                Map.of("table", JsonText.quote(table.toString()), "cause", JsonText.quote(status.cause)),
-                Author.NONE,
-                rows,
-                notes));
-        writer.flush();
+    private void makeRoom(int more) throws IOException {
+        if (rows.size() == ROWS_MAX || weight + notes.weight() + more > Part.WEIGHT_MAX) {
+            write(writer.state(), false);
+        }
+    }
+
+    private boolean isCopy() {
+        return doubt.cause() == Doubt.Cause.COPY;
+    }
+
+    private void finish() throws IOException {
+        FollowState after = writer.state().with(name, state().with((Doubt) null));
+        String result = CountFormat.format(differences, "row") + " of " + name;
+        write(
+                isCopy() || differences == 0
+                        ? after
+                        : after.after(Part.REPAIR, result + " (" + doubt.cause().text + ")"),
+                true);
+        watcher.ended(name);
+        progress.note((isCopy() ? "copied " : "repaired ") + result);
+    }
+
+    private void write(FollowState state, boolean complete) throws IOException {
+        Map<String, String> details = new HashMap<>(StampWatcher.describe(doubt));
+        details.put("table", JsonText.quote(name.toString()));
+        if (complete) {
+            details.put("until", JsonText.quote(TimeText.of(position.latest())));
+        }
+        writer.record(
+                position.with(state), isCopy() ? Part.COPY : Part.REPAIR, ++parts, complete, details, rows, notes);
         rows = new ArrayList<>();
         notes = new Notes();
         weight = 0;

@@ -1,10 +1,14 @@
 package io.blockdb.cli.follow;
 
+import io.blockdb.base.TableName;
+import io.blockdb.cli.follow.columns.HashSecret;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.util.HashMap;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,41 +16,53 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A slot that is behind the position first repeats transactions. The last of these must be the one that the position
  * names. That finds a source which was restored with its slot, and whose log has since grown beyond the position.
+ *
+ * <p>It takes messages from the stream before it needs them. One reading of the stamps, and one request for records, then
+ * serve many transactions.
  */
 final class TransactionAssembler {
 
-    private final List<SourceTable> tables;
-    private final TypeConverters types;
+    private static final int AHEAD_MESSAGES_MAX = 4_000;
+    private static final int AHEAD_WEIGHT_MAX = 1 << 20;
+
+    private final StampWatcher watcher;
+    private final RelationDecoder decoder;
+    private final RowJudge judge;
     private final RowStore store;
     private final long until;
-    private final Map<Long, Target> targets = new HashMap<>();
+    private final Deque<LogMessage> ahead = new ArrayDeque<>();
+
+    /** Its state may be outdated. The store has the present one. */
     private Position position;
+
     private LogMessage.Begin begin = Position.NO_TRANSACTION;
     private LogMessage.Begin lastRepeated;
     private boolean recognised;
-    private boolean unknownRelation;
 
     /** Null between transactions, and in a repeated one. */
     private @Nullable SourceTransaction transaction;
 
-    /** @param format null if the rows in the log have another key than the records */
-    private record Target(SourceTable table, @Nullable RowFormat format, boolean keysMayRepeat) {}
-
-    /** @param slotLsn where the slot begins */
+    /**
+     * Begins at the position of the store.
+     *
+     * @param watcher has read all stamps
+     * @param slotLsn where the slot begins
+     */
     TransactionAssembler(
-            Source source, List<SourceTable> tables, RowStore store, Position position, long slotLsn, long until) {
-        this.tables = tables;
-        this.types = new TypeConverters(source);
+            Source source, StampWatcher watcher, RowStore store, HashSecret secret, long slotLsn, long until) {
+        this.watcher = watcher;
+        this.decoder = new RelationDecoder(source, watcher, store, secret);
+        this.judge = new RowJudge(watcher, store, this::upcomingKeys);
         this.store = store;
-        this.position = position;
         this.until = until;
+        position = store.position();
         lastRepeated = position.last().lsn() < slotLsn ? position.last() : Position.NO_TRANSACTION;
         recognised = slotLsn == position.lsn() && position.partial() == null;
     }
 
     /** The position after the last whole transaction. */
     Position position() {
-        return position;
+        return position.with(store.state());
     }
 
     /** Whether the log is known to continue the ledger. Until then, nothing may be confirmed. */
@@ -67,22 +83,58 @@ final class TransactionAssembler {
         return isBetweenTransactions() && position.lsn() >= until;
     }
 
-    void accept(LogMessage message) throws IOException, SQLException {
+    /** Applies the next message. Returns false if none has come in this time. */
+    boolean advance(ChangeStream stream, long millis) throws IOException, SQLException {
+        if (ahead.isEmpty()) {
+            long weight = 0;
+            for (LogMessage next = stream.poll(millis); next != null; next = stream.poll(0)) {
+                ahead.add(next);
+                weight += next.weight();
+                if (ahead.size() == AHEAD_MESSAGES_MAX || weight > AHEAD_WEIGHT_MAX) {
+                    break;
+                }
+            }
+        }
+        LogMessage message = ahead.poll();
+        if (message != null) {
+            accept(message);
+        }
+        return message != null;
+    }
+
+    private void accept(LogMessage message) throws IOException, SQLException {
         if (message instanceof LogMessage.Begin next) {
             begin = next;
             recognised |= position.partial() != null && next.equals(position.last());
             reach(next.lsn());
-            transaction = recognised && next.lsn() < until ? new SourceTransaction(next, position, store) : null;
+            transaction = recognised && next.lsn() < until ? new SourceTransaction(next, position, judge) : null;
         } else if (message instanceof LogMessage.Keepalive keepalive) {
             begin = Position.NO_TRANSACTION;
             reach(keepalive.lsn());
         } else if (message instanceof LogMessage.Relation relation) {
-            define(relation);
-        } else if (transaction != null) {
-            apply(message, transaction);
-        } else if (message instanceof LogMessage.Change || message instanceof LogMessage.Truncate) {
-            lastRepeated = begin;
-            unknownRelation = false;
+            decoder.define(relation);
+        } else if (message instanceof LogMessage.Type type) {
+            decoder.define(type);
+        } else if (message instanceof LogMessage.Change change) {
+            TableName table = nextChange(change.relation());
+            if (table == null) {
+                decoder.pass(change.relation());
+            } else {
+                Objects.requireNonNull(transaction).apply(decoder.targetOf(table, change), change);
+            }
+        } else if (message instanceof LogMessage.Truncate truncate) {
+            decoder.passTruncation();
+            for (long relation : truncate.relations()) {
+                TableName table = nextChange(relation);
+                if (table != null) {
+                    Objects.requireNonNull(transaction).truncate(table);
+                }
+            }
+        } else if (transaction != null && message instanceof LogMessage.Context context) {
+            transaction.describe(context.text());
+        } else if (transaction != null && message instanceof LogMessage.Commit commit) {
+            position = transaction.commit(commit.endLsn());
+            transaction = null;
         }
     }
 
@@ -98,57 +150,46 @@ final class TransactionAssembler {
         position = position.advancedTo(Math.min(lsn, until));
     }
 
-    private void apply(LogMessage message, SourceTransaction open) throws IOException {
-        if (message instanceof LogMessage.Change change) {
-            Target target = targets.get(change.relation());
-            if (open.nextChange() && target != null) {
-                if (unknownRelation && target.table().partitioned()) {
-                    // The partition may be gone again before a fingerprint shows it.
-                    open.requestComparison(target.table().name(), FollowState.Status.CHANGED);
-                }
-                RowFormat format = target.format();
-                if (format == null) {
-                    open.skip(target.table().name());
-                } else {
-                    open.apply(target.table(), format, target.keysMayRepeat(), change);
-                }
-            }
-            unknownRelation = false;
-        } else if (message instanceof LogMessage.Truncate truncate) {
-            for (long relation : truncate.relations()) {
-                Target target = targets.get(relation);
-                if (open.nextChange() && target != null) {
-                    open.truncate(target.table().name());
-                }
-            }
-        } else if (message instanceof LogMessage.Context context) {
-            open.describe(context.text());
-        } else if (message instanceof LogMessage.Commit commit) {
-            position = open.commit(position, commit.endLsn());
-            transaction = null;
+    /**
+     * Counts a change, and returns its table once the stamp is from after it. Returns null if the ledger has the change, or does
+     * not follow the table. All changes are counted, because a partial position must mean the same with other tables.
+     */
+    private @Nullable TableName nextChange(long relation) throws IOException, SQLException {
+        if (transaction == null) {
+            lastRepeated = begin;
+            return null;
         }
+        TableName table = transaction.nextChange() ? watcher.nameOf(relation) : null;
+        if (table != null) {
+            watcher.awaitVisible(table, begin.xid(), this::upcomingTables);
+        }
+        return table;
     }
 
-    private void define(LogMessage.Relation relation) throws SQLException {
-        unknownRelation |= tables.stream().noneMatch(table -> table.members().contains(relation.oid()));
-        SourceTable table = tables.stream()
-                .filter(each -> each.oid() == relation.oid())
-                .findAny()
-                .or(() -> tables.stream()
-                        .filter(each -> each.name().toString().equals(relation.name()))
-                        .findAny())
-                .orElse(null);
-        if (table == null) {
-            targets.remove(relation.oid());
-            return;
-        }
-        KeyDefinition key = position.state().table(table.name()).key();
+    private Stream<LogMessage.Change> upcomingChanges() {
+        return ahead.stream().filter(LogMessage.Change.class::isInstance).map(LogMessage.Change.class::cast);
+    }
 
-        targets.put(
-                relation.oid(),
-                new Target(
-                        table,
-                        key.fits(relation) ? new RowFormat(relation.columns(), key.columns(), types) : null,
-                        table.deferrable() && relation.fullIdentity()));
+    private Stream<TableName> upcomingTables() {
+        return upcomingChanges()
+                .map(change -> watcher.nameOf(change.relation()))
+                .filter(Objects::nonNull);
+    }
+
+    /** The keys whose records the next changes will need. A wrong guess only wastes a read. */
+    private Stream<RowKey> upcomingKeys() {
+        return upcomingChanges().mapMulti((change, keys) -> {
+            RelationDecoder.Target target = decoder.lastTarget(change.relation());
+            RowFormat format = target == null ? null : target.format();
+            if (target != null
+                    && format != null
+                    && !store.state().table(target.name()).events()) {
+                boolean insertNeedsRecord = change.before().isEmpty() && watcher.freshness(target.name()) != null;
+                List<Cell> row = insertNeedsRecord ? change.after() : change.before();
+                if (row.size() == format.width()) {
+                    keys.accept(new RowKey(target.name(), format.key(row)));
+                }
+            }
+        });
     }
 }

@@ -6,8 +6,10 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** For each type, a function from PostgreSQL's text of a value to the JSON that {@code to_jsonb} gives. */
 final class TypeConverters {
@@ -18,8 +20,35 @@ final class TypeConverters {
     private final Source source;
     private final Map<Long, UnaryOperator<String>> known = new HashMap<>();
 
+    /** The built-in type behind each user's type that the log has named. The user's type may have been dropped since. */
+    private final Map<Long, String> announced = new HashMap<>();
+
+    private boolean compositesAsText;
+    private boolean sawUnknownLabel;
+
     TypeConverters(Source source) {
         this.source = source;
+    }
+
+    void announce(LogMessage.Type type) {
+        announced.put(type.oid(), type.builtIn());
+    }
+
+    /**
+     * Makes later functions use the present attributes and labels.
+     *
+     * @param asText whether composite values stay text, because they may have other attributes than their type has now
+     */
+    void forgetUserTypes(boolean asText) {
+        known.keySet().removeIf(type -> type >= Stamp.FIRST_USER_TYPE);
+        compositesAsText = asText;
+    }
+
+    /** Whether a function meets an enum label in a text that its type does not have. */
+    boolean hasUnknownLabel(UnaryOperator<String> converter, String text) {
+        sawUnknownLabel = false;
+        String unused = converter.apply(text);
+        return sawUnknownLabel;
     }
 
     /** Each function returns valid JSON for any text, because the log may be older than the catalog. */
@@ -34,19 +63,24 @@ final class TypeConverters {
 
     private UnaryOperator<String> lookUp(long oid) throws SQLException {
         List<List<String>> found = source.sql().run("""
-                SELECT CASE WHEN typtype = 'd' THEN 'domain' WHEN typtype = 'c' THEN 'composite'
+                SELECT CASE WHEN typtype = 'd' THEN 'domain' WHEN typtype = 'c' THEN 'composite' WHEN typtype = 'e' THEN 'enum'
                             WHEN typoutput = 'array_out'::regproc THEN 'array'
                             WHEN typnamespace = 'pg_catalog'::regnamespace THEN typname END,
                        greatest(typbasetype, typrelid, typelem), typdelim
                 FROM pg_type WHERE oid = ?::oid""", oid);
         if (found.isEmpty()) {
-            return JsonText::quote;
+            String base = source.sql()
+                    .value(
+                            "SELECT oid FROM pg_type WHERE typname = ? AND typnamespace = 'pg_catalog'::regnamespace",
+                            announced.getOrDefault(oid, ""));
+            return base.isEmpty() ? JsonText::quote : of(Long.parseLong(base));
         }
         List<String> type = found.get(0);
         long inner = Long.parseLong(type.get(1));
         return switch (type.get(0)) {
             case "domain" -> of(inner);
-            case "composite" -> composite(inner);
+            case "composite" -> compositesAsText ? JsonText::quote : composite(inner);
+            case "enum" -> label(oid);
             case "array" -> array(of(inner), type.get(2).charAt(0));
             case "int2vector", "oidvector" -> {
                 UnaryOperator<String> array = array(of(inner), ' ');
@@ -60,6 +94,16 @@ final class TypeConverters {
             case "json", "jsonb" -> JsonText::normalize;
             case "money" -> this::money;
             default -> JsonText::quote;
+        };
+    }
+
+    private UnaryOperator<String> label(long type) throws SQLException {
+        Set<String> labels = source.sql().run("SELECT enumlabel FROM pg_enum WHERE enumtypid = ?::oid", type).stream()
+                .map(row -> row.get(0))
+                .collect(Collectors.toSet());
+        return text -> {
+            sawUnknownLabel |= !labels.contains(text);
+            return JsonText.quote(text);
         };
     }
 

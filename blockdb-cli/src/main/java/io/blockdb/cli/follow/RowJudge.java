@@ -1,0 +1,113 @@
+package io.blockdb.cli.follow;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a record is the row that a change has replaced. Only then does the step from that record to the next entry
+ * show what the change's user did. There are three answers:
+ *
+ * <ul>
+ *   <li>The record is that row. The change is written as it is.
+ *   <li>The row is known, and is another. It is written first, without a user.
+ *   <li>The row is unknown. The change is marked.
+ * </ul>
+ */
+record RowJudge(StampWatcher watcher, RowStore store, Supplier<Stream<RowKey>> upcoming) {
+
+    /**
+     * What must happen before a change is written.
+     *
+     * @param correction the write that gives the key its row from before the change; null if none is needed or known
+     * @param mark null if the row before the change is known
+     */
+    record Verdict(@Nullable RowWrite correction, Doubt.@Nullable Mark mark) {
+        static final Verdict SAME = new Verdict(null, null);
+    }
+
+    /**
+     * @param before the old row or key of an update or delete
+     * @param vacates whether the change takes the row from its key
+     */
+    Verdict ofOldRow(RelationDecoder.Target target, RowFormat format, RowKey key, List<Cell> before, boolean vacates)
+            throws IOException {
+        StoredRow stored = store.get(key, upcoming);
+        if (stored.erased()) {
+            return Verdict.SAME;
+        }
+        byte[] json = stored.value();
+        if (target.wholeOldRows() && !mayBeErased(key)) {
+            RowFormat.Value old = format.value(before, Map.of());
+            if (!old.incomplete()) {
+                return json != null && format.isRecordOf(before, old, json, false)
+                        ? Verdict.SAME
+                        : corrected(key, old.json());
+            }
+        }
+        // Outside a doubt no record is incomplete, although a user's value may look so.
+        Freshness freshness = watcher.freshness(key.table());
+        if (vacates && freshness != null && !stored.exists() && !mayBeErased(key)) {
+            // No chunk has brought the row yet, and only a record can be deleted. The history must still show who did
+            // it.
+            return new Verdict(
+                    corrected(key, format.keyOnly(before)).correction(),
+                    unknown(key).mark());
+        }
+        if (json == null
+                || (freshness != null
+                        && (!freshness.isFresh(key) || (freshness.hasIncomplete() && RowFormat.isIncomplete(json))))) {
+            return unknown(key);
+        }
+        if (format.hasAllColumns(json)) {
+            return Verdict.SAME;
+        }
+        byte[] completed = format.withAppendedNulls(store.getOwn(key, upcoming).value());
+        return completed == null ? unknown(key) : corrected(key, completed);
+    }
+
+    /** Judges the key that an insert or a move gives a row. No row had it, unless the key is deferrable. */
+    Verdict ofNewKey(RelationDecoder.Target target, RowKey key) throws IOException {
+        if (isFresh(key)) {
+            return Verdict.SAME;
+        }
+        StoredRow stored = store.get(key, upcoming);
+        if (!stored.exists() || stored.erased()) {
+            return Verdict.SAME;
+        }
+        return target.keysMayRepeat() ? unknown(key) : corrected(key, null);
+    }
+
+    private static Verdict corrected(RowKey key, byte @Nullable [] row) {
+        return new Verdict(new RowWrite(key, row, key, RowWrite.Mode.UNCERTAIN), null);
+    }
+
+    Verdict unknown(RowKey key) {
+        Doubt doubt = store.state().table(key.table()).doubt();
+        return new Verdict(
+                null, doubt == null ? Doubt.Mark.EARLIER_CHANGES : doubt.cause().mark());
+    }
+
+    /** Whether the long values of a key's record are those of its row. */
+    boolean isFresh(RowKey key) {
+        Freshness freshness = watcher.freshness(key.table());
+        return freshness == null || freshness.isFresh(key);
+    }
+
+    /** Whether a migration may have moved an erased row to this key. Nothing of that row may be written then. */
+    boolean mayBeErased(RowKey key) throws IOException {
+        Freshness freshness = watcher.freshness(key.table());
+        if (freshness == null || freshness.isFresh(key)) {
+            return false;
+        }
+        TableState table = store.state().table(key.table());
+        // Under a redefined key, even a record that exists may be that of another row.
+        boolean suspect = !store.get(key, upcoming).exists()
+                || !table.stamp().hasKeyOf(Objects.requireNonNull(table.doubt()).before());
+        return suspect && freshness.mayHideErasedRow(store, key.table());
+    }
+}

@@ -1,0 +1,354 @@
+package io.blockdb.cli.follow;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.follow.columns.ColumnChoice;
+import io.blockdb.cli.follow.columns.SecretNames;
+import io.blockdb.cli.follow.columns.Selection;
+import io.blockdb.cli.postgres.SqlSession;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds tables to a follower: those that the command names, and those that take over the name of a followed one. It checks a
+ * table before it publishes it, because PostgreSQL refuses the updates of a published table without a key.
+ *
+ * <p>An admitted table is in doubt, and its comparison is the first copy. The stream need not stop for that.
+ */
+final class TableAdmission {
+
+    /** Publishing waits behind a migration or a vacuum of the table, and the stream would wait too. */
+    private static final int LOCK_MILLIS = 100;
+
+    private final Source source;
+    private final SourceCatalog catalog;
+    private final RemoteDatabase server;
+    private final LedgerWriter writer;
+    private final Selection selection;
+    private final FollowProgress progress;
+
+    /** The new tables whose predecessors have erased records. Finding one reads a whole table, so it is repeated rarely. */
+    private final Set<Long> barred = new HashSet<>();
+
+    private final Interval barPeriod = new Interval(Duration.ofMinutes(5));
+
+    /** @param cause {@code COPY}, or {@code GAP} if it continues the records of a dropped table */
+    private record Candidate(SourceTable table, boolean events, ColumnChoice choice, Doubt.Cause cause) {}
+
+    TableAdmission(
+            Source source, RemoteDatabase server, LedgerWriter writer, Selection selection, FollowProgress progress) {
+        this.source = source;
+        this.catalog = new SourceCatalog(source);
+        this.server = server;
+        this.writer = writer;
+        this.selection = selection;
+        this.progress = progress;
+    }
+
+    /**
+     * Applies the command's options, and returns the state for the caller to store. A table may be named by any name that it
+     * has had, so the options of a service stay valid through renames and drops.
+     */
+    FollowState admitNamed(FollowState state) throws IOException, SQLException {
+        Map<TableName, Boolean> named = selection.named();
+        Map<String, Long> oids = catalog.resolve(Stream.concat(named.keySet().stream(), selection.chosen().stream())
+                .map(TableName::toString)
+                .toList());
+        Map<Long, SourceTable> found = catalog.read(oids.values()).tables();
+        Map<TableName, Boolean> events = new TreeMap<>();
+        state.followed().forEach(name -> events.put(name, state.table(name).events()));
+        Map<TableName, Candidate> candidates = new TreeMap<>();
+        Map<TableName, TableState> changed = new TreeMap<>();
+        List<FollowException> refusals = new ArrayList<>();
+        Set<TableName> mentioned = new TreeSet<>(named.keySet());
+        mentioned.addAll(selection.chosen());
+        for (TableName given : mentioned) {
+            SourceTable table = found.get(oids.getOrDefault(given.toString(), 0L));
+            TableName known = findKnown(state, given, table);
+            if (known != null) {
+                TableState old = state.table(known);
+                events.put(known, named.getOrDefault(given, old.events()));
+                Stamp stamp = table != null && table.oid() == old.oid() ? table.stamp() : old.stamp();
+                ColumnChoice choice = choose(given, old.choice(), stamp, true);
+                if (!choice.hidesSameAs(old.choice())) {
+                    long since = StampWatcher.since(writer.position());
+                    boolean followed = old.status() == TableState.Status.FOLLOWED;
+                    changed.put(known, (followed ? old.doubted(Doubt.Cause.COLUMNS, since) : old).with(choice));
+                }
+            } else if (!named.containsKey(given)) {
+                throw new UsageException(
+                        "columns are chosen for " + given + ", which is not followed. Add --table " + given);
+            } else if (table == null || table.problem() != null) {
+                refusals.add(table == null ? catalog.missing(given) : Objects.requireNonNull(table.problem()));
+            } else {
+                TableName name = freeName(state.with(changed), given);
+                TableState former = state.tables().get(name);
+                ColumnChoice choice = choose(given, inherited(former, table), table.stamp(), former != null);
+                candidates.put(name, new Candidate(table, named.getOrDefault(given, false), choice, Doubt.Cause.COPY));
+            }
+        }
+        if (!refusals.isEmpty()) {
+            refusals.stream().skip(1).forEach(refusals.get(0)::addSuppressed);
+            throw refusals.get(0);
+        }
+        FollowState chosen = state.with(changed);
+        chosen.select(table -> table.status() != TableState.Status.REMOVED)
+                .forEach(name -> chosen.table(name).choice().requireSecret(selection.secret(), name));
+        candidates.forEach((name, candidate) -> events.put(name, candidate.events()));
+        if (events.isEmpty()
+                && chosen.select(table -> table.status() == TableState.Status.DROPPED)
+                        .isEmpty()) {
+            throw new UsageException("name the tables to follow with --table or --events");
+        }
+        if (!candidates.isEmpty()) {
+            requireDisjoint(chosen, candidates.values());
+        }
+        return admit(chosen, candidates, events);
+    }
+
+    /** The followed or dropped table that a name means: the one that has it now, or else one that had it. */
+    private static @Nullable TableName findKnown(FollowState state, TableName given, @Nullable SourceTable holder) {
+        return Stream.concat(
+                        state.followed().stream()
+                                .filter(name ->
+                                        holder != null && state.table(name).oid() == holder.oid()),
+                        state
+                                .select(table -> table.status() != TableState.Status.REMOVED
+                                        && table.names().contains(given.toString())
+                                        && (holder == null || !wasRemoved(state, holder.oid())))
+                                .stream())
+                .findFirst()
+                .orElse(holder == null ? state.find(given) : null);
+    }
+
+    private static boolean wasRemoved(FollowState state, long oid) {
+        return !state.select(table -> table.status() == TableState.Status.REMOVED && table.oid() == oid)
+                .isEmpty();
+    }
+
+    private ColumnChoice choose(TableName given, ColumnChoice stored, Stamp stamp, boolean copied) {
+        return selection.chosen().contains(given)
+                ? selection.choose(given, stored, stamp.numberedColumns(), stamp.key(), copied)
+                : stored;
+    }
+
+    /** What was left out of a table stays out, also of its successor. */
+    private static ColumnChoice inherited(@Nullable TableState former, SourceTable table) {
+        if (former == null) {
+            return ColumnChoice.ALL;
+        }
+        return (former.oid() == table.oid() ? former.choice() : former.choice().forSuccessor())
+                .learn(table.stamp().numberedColumns());
+    }
+
+    /** The name itself, unless another table has its records there. Then {@code NAME_2}, and so on. */
+    private static TableName freeName(FollowState state, TableName wanted) {
+        TableState holder = state.tables().get(wanted);
+        return holder == null || holder.status() == TableState.Status.REMOVED
+                ? wanted
+                : numbered(state, wanted.toString());
+    }
+
+    private static TableName numbered(FollowState state, String name) {
+        return IntStream.iterate(2, number -> number + 1)
+                .mapToObj(number -> TableName.of(name + "_" + number))
+                .filter(free -> !state.tables().containsKey(free))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void requireDisjoint(FollowState state, Collection<Candidate> candidates) throws IOException, SQLException {
+        Map<Long, String> owners = new HashMap<>();
+        catalog.read(state, state.followed())
+                .tables()
+                .values()
+                .forEach(table -> table.members().forEach(member -> owners.put(member, table.name())));
+        for (Candidate candidate : candidates) {
+            String name = candidate.table().name();
+            for (long member : candidate.table().members()) {
+                String other = owners.put(member, name);
+                if (other != null) {
+                    throw FollowException.refusal(
+                            "one of " + other + " and " + name + " is a partition of the other",
+                            "Follow only one of them");
+                }
+            }
+        }
+    }
+
+    /**
+     * Admits each table that has taken over a name of a followed one. One that cannot be followed yet stops nothing, and is
+     * tried again. Returns whether the state has changed.
+     *
+     * @param watcher has just read all stamps, so the stored names are the present ones
+     */
+    boolean admitSuccessors(StampWatcher watcher) throws IOException, SQLException {
+        FollowState start = writer.state();
+        Set<String> vacated = new TreeSet<>();
+        start.select(table -> table.status() != TableState.Status.REMOVED)
+                .forEach(name -> vacated.addAll(start.table(name).names()));
+        // A dropped table keeps its name until the log has no more of its changes.
+        start.followed().forEach(name -> vacated.remove(start.table(name).sourceName()));
+        if (vacated.isEmpty()) {
+            return false;
+        }
+        if (barPeriod.isDue()) {
+            barred.clear();
+        }
+        Set<Long> oids = new HashSet<>(catalog.resolve(vacated).values());
+        oids.removeIf(oid -> watcher.nameOf(oid) != null || wasRemoved(start, oid) || barred.contains(oid));
+        boolean admitted = false;
+        for (SourceTable table : catalog.read(oids).tables().values()) {
+            source.sql().execute("SET lock_timeout = " + LOCK_MILLIS);
+            try {
+                admitted |= admitSuccessor(table);
+            } catch (FollowException e) {
+                progress.warn("the new table " + table.name() + " is not followed yet: " + e.withStatements());
+            } catch (SQLException e) {
+                if (!SqlSession.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+                    throw e;
+                }
+                progress.warn("the new table " + table.name() + " is not followed yet, because it is locked");
+            }
+            source.sql().execute("SET lock_timeout = 0");
+        }
+        return admitted;
+    }
+
+    private boolean admitSuccessor(SourceTable table) throws IOException, SQLException {
+        FollowState state = writer.state();
+        TableName predecessor = state
+                .select(each -> each.status() != TableState.Status.REMOVED
+                        && each.names().contains(table.name()))
+                .stream()
+                .min(Comparator.comparing((TableName name) -> state.table(name).status() != TableState.Status.DROPPED)
+                        .thenComparing(name -> state.table(name).names().indexOf(table.name())))
+                .orElse(null);
+        if (predecessor == null) {
+            return false; // It was renamed again a moment ago.
+        } else if (table.problem() != null) {
+            throw table.problem();
+        }
+        TableState former = state.table(predecessor);
+        boolean continues = former.status() == TableState.Status.DROPPED;
+        // Such a table is usually a copy. Its comparison could not see the erased records of the other ledger table.
+        RowKey erased = continues ? null : writer.findErased(predecessor);
+        if (erased != null) {
+            barred.add(table.oid());
+            throw TableRepair.wouldComeBack(erased, former.events(), "in the new table " + table.name());
+        }
+        TableName name = continues ? predecessor : numbered(state, table.name());
+        Candidate candidate = new Candidate(
+                table, former.events(), inherited(former, table), continues ? Doubt.Cause.GAP : Doubt.Cause.COPY);
+        FollowState next = admit(state, Map.of(name, candidate), Map.of(name, former.events()));
+        if (continues) {
+            writer.recordGap(
+                    writer.position().with(next),
+                    table.name() + " was replaced, and the log lacks the first changes of the new table");
+        } else {
+            writer.store(next);
+            progress.note("a new table has the name " + table.name() + ". Its records go to '" + name + "'");
+        }
+        return true;
+    }
+
+    /** @param events for each table of the ledger that must be ready, whether it is an outbox */
+    private FollowState admit(FollowState state, Map<TableName, Candidate> candidates, Map<TableName, Boolean> events)
+            throws IOException, SQLException {
+        for (Map.Entry<TableName, Candidate> candidate : candidates.entrySet()) {
+            requireNothingErasedUnderOtherNames(
+                    state, candidate.getKey(), candidate.getValue().table());
+        }
+        new LedgerTables(server, source.name()).prepare(events, state.tables().keySet());
+        if (candidates.isEmpty()) {
+            return state;
+        }
+        List<SourceTable> tables =
+                candidates.values().stream().map(Candidate::table).toList();
+        Collection<SourceTable> others =
+                catalog.read(state, state.followed()).tables().values();
+        new Publication(source).publish(tables, others, false);
+        Map<Long, SourceTable> published =
+                catalog.read(tables.stream().map(SourceTable::oid).toList()).tables();
+        Map<TableName, TableState> admitted = new TreeMap<>();
+        candidates.forEach((name, candidate) -> {
+            // The stamp stays the one for which the columns were chosen. The next reading finds any difference.
+            SourceTable table = candidate.table();
+            TableState first = TableState.admitted(
+                    table,
+                    candidate.events(),
+                    candidate.choice(),
+                    state.tables().get(name),
+                    candidate.cause());
+            admitted.put(
+                    name,
+                    first.boundTo(
+                            first.oids(),
+                            published.getOrDefault(table.oid(), table).membership()));
+            advise(table, candidate.choice());
+        });
+        recommendFullIdentity(candidates.values());
+        return state.with(admitted);
+    }
+
+    /** The follower copies a table again if it was removed or became a partition. Its keys may have changed. */
+    private void requireNothingErasedUnderOtherNames(FollowState state, TableName name, SourceTable table)
+            throws IOException {
+        for (TableName other : state.select(former -> !Collections.disjoint(former.oids(), table.members()))) {
+            RowKey erased = other.equals(name) ? null : writer.findErased(other);
+            if (erased != null) {
+                barred.add(table.oid());
+                throw TableRepair.wouldComeBack(erased, state.table(other).events(), "under the new name " + name);
+            }
+        }
+    }
+
+    private void advise(SourceTable table, ColumnChoice choice) {
+        Stamp stamp = table.stamp();
+        if (!table.omitted().isEmpty()) {
+            progress.warn("the records of " + table.name() + " lack the generated columns " + table.omitted()
+                    + ", which PostgreSQL's log leaves out");
+        }
+        progress.note(table.name() + " has the key " + stamp.key() + ". Keys can never be erased");
+        List<String> secrets = SecretNames.in(table.name(), stamp.numberedColumns(), stamp.key(), choice);
+        if (!secrets.isEmpty()) {
+            progress.warn(
+                    "the columns " + secrets + " of " + table.name() + " may hold secrets, and go into the ledger");
+        }
+    }
+
+    /** An outbox gets no marks. From PostgreSQL 18 on, FULL breaks the updates of a table with a virtual column. */
+    private void recommendFullIdentity(Collection<Candidate> candidates) {
+        List<SourceTable> tables = candidates.stream()
+                .filter(candidate -> !candidate.events())
+                .map(Candidate::table)
+                .filter(table -> !table.fullIdentity()
+                        && (table.omitted().isEmpty() || source.version() < SourceCatalog.GENERATED_COLUMNS_VERSION))
+                .toList();
+        if (!tables.isEmpty()) {
+            progress.note("after a migration, some changes will be marked as \"" + Doubt.Mark.MIGRATION.text
+                    + "\". To avoid nearly all marks, at the price of more WAL, run: ALTER TABLE "
+                    + tables.get(0).sqlName() + " REPLICA IDENTITY FULL;"
+                    + (tables.size() > 1 || tables.get(0).partitioned()
+                            ? " Do the same for each table and each partition"
+                            : ""));
+        }
+    }
+}

@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.blockdb.testing.Ports;
 import java.sql.SQLException;
@@ -86,5 +87,56 @@ class FollowReadingTest extends FollowFixture {
     void bothWorkWithShards() throws Exception {
         useShards();
         aTransactionIsShownAcrossItsTables();
+        theTimeOfTheSourceIgnoresAnOutage();
+    }
+
+    /** Waits for the next whole second of PostgreSQL's clock, and returns it. */
+    private String nextSecond() throws Exception {
+        String time = query("""
+                SELECT to_char((now() + interval '1 s') AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')""");
+        postgres.await("clock_timestamp() > '" + time + "'");
+        return time;
+    }
+
+    private CliHarness.Result get(String at) {
+        return cli.run("get", "1", "-t", "public.t", "--at", at);
+    }
+
+    @Test
+    void theTimeOfTheSourceIgnoresAnOutage() throws Exception {
+        sync("t");
+        List<String> times = new ArrayList<>();
+        for (int second = 0; second < 3; second++) {
+            for (int i = 0; i < 5; i++) {
+                query("UPDATE t SET v = 'at " + second + "." + i + "' WHERE id = 1");
+            }
+            times.add(nextSecond());
+        }
+        query("UPDATE t SET v = 'last' WHERE id = 1");
+        says(0, "Later ones may still wait", get("source:" + times.get(2)));
+        sync("t");
+        for (int second = 0; second < 3; second++) {
+            has("at " + second + ".4", get("source:" + times.get(second)).done());
+        }
+        assertFalse(get(times.get(1)).done().contains("at "), "plain --at has the time of arrival");
+        says(0, "at 1.4", cli.run("scan", "-t", "public.t", "--at", "source:postgres:" + times.get(1)));
+        String diff = cli.run(
+                        "diff", "-t", "public.t", "--from", "source:" + times.get(1), "--to", "source:" + times.get(2))
+                .done();
+        assertEquals(5, diff.split("@@ changed", -1).length - 1, diff);
+        says(2, "no commit up to that time", get("source:2020-01-01"));
+        says(2, "one of the followers [postgres]", get("source:other:2020-01-01"));
+        says(2, "is not a time", get("source:17"));
+        says(2, "takes no source:TIME", cli.run("restore", "backup", "--at", "source:2020-01-01"));
+    }
+
+    @Test
+    void aTimeNearAMigrationHasAWarning() throws Exception {
+        says(2, "needs a database into which", get("source:2020-01-01"));
+        sync("t");
+        query("ALTER TABLE t ALTER v TYPE text USING upper(v)");
+        String time = nextSecond();
+        sync("t");
+        says(0, "awaited its comparison", get("source:" + time));
     }
 }

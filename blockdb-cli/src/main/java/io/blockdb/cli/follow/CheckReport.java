@@ -30,11 +30,18 @@ final class CheckReport {
     private final long fromLog;
     private final long lastCommit;
     private final boolean running;
+    private final SchemaTables.Unfollowed unfollowed;
     private boolean caughtUp;
 
     /** @param overlay has the changes that were only in PostgreSQL's log */
     CheckReport(
-            Map<TableName, SourceTable> tables, List<String> gaps, long lsn, LedgerOverlay overlay, boolean running) {
+            Map<TableName, SourceTable> tables,
+            List<String> gaps,
+            long lsn,
+            LedgerOverlay overlay,
+            boolean running,
+            SchemaTables.Unfollowed unfollowed) {
+        this.unfollowed = unfollowed;
         state = overlay.state();
         this.tables = tables;
         this.gaps = gaps;
@@ -88,6 +95,10 @@ final class CheckReport {
         state.doubted().stream()
                 .filter(tables::containsKey)
                 .forEach(name -> remarks.add("The follower has yet to compare " + name));
+        unfollowed.waiting().forEach(table -> remarks.add("Waiting: " + table));
+        if (!unfollowed.others().isEmpty()) {
+            remarks.add("Not followed: " + unfollowed.someOthers());
+        }
         if (hasChangedEvent()) {
             remarks.add("No repair changes an event. Insert it again under a new key, and then delete the old row");
         }
@@ -110,6 +121,9 @@ final class CheckReport {
         tables.values().stream()
                 .filter(table -> !table.omitted().isEmpty())
                 .forEach(table -> parts.add("the generated columns " + table.omitted() + " of " + table.name()));
+        tables.keySet().stream()
+                .filter(name -> !state.table(name).choice().isAll())
+                .forEach(name -> parts.add("the columns of " + name + " that are left out"));
         if (count(Outcome.DELETED_EVENT) > 0) {
             parts.add(CountFormat.format(count(Outcome.DELETED_EVENT), "event") + " that only the ledger has");
         }
@@ -173,6 +187,8 @@ final class CheckReport {
         }
         json.writeEndArray();
         JsonText.writeStrings(json, "remarks", remarks());
+        JsonText.writeStrings(json, "waiting", unfollowed.waiting());
+        JsonText.writeStrings(json, "not_followed", unfollowed.others());
         JsonText.writeStrings(json, "not_checked", unchecked());
     }
 

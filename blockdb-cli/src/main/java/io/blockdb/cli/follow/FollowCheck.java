@@ -133,6 +133,7 @@ record FollowCheck(Source source, RemoteDatabase server, HashSecret secret, Foll
                     if (table.problem() != null) {
                         throw table.problem();
                     }
+                    requireShowableKey(name, table.stamp(), overlay.state().table(name));
                     tables.put(name, table);
                 }
             }
@@ -145,8 +146,13 @@ record FollowCheck(Source source, RemoteDatabase server, HashSecret secret, Foll
                         progress.showBacklog(overlay.changes());
                     }
                 }
-                CheckReport report =
-                        new CheckReport(tables, watcher.gaps(), snapshot.lsn(), overlay, source.isFollowerRunning());
+                CheckReport report = new CheckReport(
+                        tables,
+                        watcher.gaps(),
+                        snapshot.lsn(),
+                        overlay,
+                        source.isFollowerRunning(),
+                        new SchemaTables(source).survey(overlay.state()));
                 for (Map.Entry<TableName, SourceTable> table : tables.entrySet()) {
                     if (!compare(table.getKey(), table.getValue(), snapshot, overlay, report)) {
                         return null;
@@ -154,6 +160,15 @@ record FollowCheck(Source source, RemoteDatabase server, HashSecret secret, Foll
                 }
                 return report;
             }
+        }
+    }
+
+    /** The check would send such keys to BlockDB, and print them. */
+    private void requireShowableKey(TableName name, Stamp stamp, TableState known) {
+        if (known.choice().forRows(stamp.numberedColumns(), stamp.key(), secret).exposesKey()) {
+            throw FollowException.refusal(
+                    "the key " + stamp.key() + " of " + name + " has a column that is left out",
+                    "Check the other tables with --table");
         }
     }
 

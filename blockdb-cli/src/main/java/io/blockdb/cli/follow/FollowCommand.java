@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
-import io.blockdb.cli.follow.columns.HashSecret;
 import io.blockdb.cli.follow.columns.Selection;
 import io.blockdb.cli.follow.history.TransactionReport;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
@@ -21,14 +20,10 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -39,12 +34,16 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "PostgreSQL 14 or newer needs wal_level = logical, and a user with REPLICATION. The follower remembers its",
-            "tables, continues where it stopped, and waits for a server that goes away. While it is stopped,",
+            "tables and columns, continues where it stopped, and waits for a server that goes away. While it is stopped,",
             "PostgreSQL keeps its log: end it for good with --remove.",
             "",
             "Examples:",
             "  blockdb-cli follow postgresql://ann@db/shop --url http://127.0.0.1:8080 --table public.invoices",
-            "  blockdb-cli follow postgresql://ann@db/shop --url http://127.0.0.1:8080 --check"
+            "  blockdb-cli follow postgresql://ann@db/shop --schema public --exclude users.password",
+            "  blockdb-cli follow postgresql://ann@db/shop --status",
+            "  blockdb-cli follow postgresql://ann@db/shop --check",
+            "  blockdb-cli follow postgresql://ann@db/shop --show 7421",
+            "  blockdb-cli get 17 --table public.invoices --at source:2026-06-30T12:00:00Z"
         })
 public final class FollowCommand extends SentenceCommand {
 
@@ -56,17 +55,8 @@ public final class FollowCommand extends SentenceCommand {
                             + " The password comes from PGPASSWORD or ~/.pgpass.")
     private @Nullable String address;
 
-    @Option(
-            names = {"-t", "--table"},
-            paramLabel = "SCHEMA.TABLE",
-            description = "A table to follow. Repeat it for each table.")
-    private List<String> tables = new ArrayList<>();
-
-    @Option(
-            names = "--events",
-            paramLabel = "SCHEMA.TABLE",
-            description = "An outbox: keep each inserted row, and ignore deletes. May be repeated.")
-    private List<String> outboxes = new ArrayList<>();
+    @Mixin
+    private SelectionOptions options;
 
     @Option(
             names = "--name",
@@ -80,6 +70,9 @@ public final class FollowCommand extends SentenceCommand {
     @Option(names = "--check", description = "Change nothing, and compare every row with its record.")
     private boolean check;
 
+    @Option(names = "--status", description = "Print the lag, the retained log, and the tables that need attention.")
+    private boolean status;
+
     @Option(
             names = "--repair",
             description = "Record a gap if there is one, make the records equal to the rows, and go on.")
@@ -88,7 +81,7 @@ public final class FollowCommand extends SentenceCommand {
     @Option(
             names = "--remove",
             description =
-                    "Stop following the named tables, or all. With the last one, drop the slot and the publication.")
+                    "Stop following the named tables and schemas, or all. With the last one, drop the slot and the publication.")
     private boolean remove;
 
     @Option(
@@ -105,7 +98,8 @@ public final class FollowCommand extends SentenceCommand {
 
     @Override
     public Integer call() throws IOException {
-        requireOneTask();
+        Selection selection = options.parse();
+        requireOneTask(selection);
         PostgresUrl url = address == null
                 ? null
                 : new PostgresUrl(address, "follow", "SOURCE", session().streams()::variable);
@@ -116,10 +110,11 @@ public final class FollowCommand extends SentenceCommand {
         } else if (url == null) {
             throw new UsageException("name the SOURCE, as in postgresql://USER@HOST:PORT/DATABASE");
         }
-        Map<TableName, Boolean> named = named();
         try {
-            if (check) {
-                CheckReport report = check(url, chosen, named.keySet());
+            if (status) {
+                return status(url, chosen, json);
+            } else if (check) {
+                CheckReport report = check(url, chosen, selection);
                 if (json) {
                     print(report::writeJson);
                 } else {
@@ -127,7 +122,7 @@ public final class FollowCommand extends SentenceCommand {
                 }
                 return report.passed() ? ExitCode.DONE : ExitCode.NO;
             }
-            String result = remove ? remove(url, chosen, named.keySet()) : follow(url, chosen, named);
+            String result = remove ? remove(url, chosen, selection) : follow(url, chosen, selection);
             if (json) {
                 print(fields -> fields.writeStringField("message", result));
             } else {
@@ -144,13 +139,30 @@ public final class FollowCommand extends SentenceCommand {
         }
     }
 
-    private void requireOneTask() {
-        if (Stream.of(check, remove, show != null, once || repair)
+    private void requireOneTask(Selection selection) {
+        if (Stream.of(check, status, remove, show != null, once || repair)
                         .filter(given -> given)
                         .count()
                 > 1) {
             throw new UsageException(
-                    "--check, --show and --remove cannot be combined with each other, --once or --repair");
+                    "--check, --status, --show and --remove cannot be combined with each other, --once or --repair");
+        }
+        if (remove && !selection.chosen().isEmpty()) {
+            // Without --table this would end the whole follower, which is hardly what the user means.
+            throw new UsageException("--remove ends tables and schemas, and takes no choice of columns."
+                    + " To record a column again, list it with --columns");
+        }
+    }
+
+    private int status(PostgresUrl url, @Nullable FollowerName chosen, boolean json) throws IOException, SQLException {
+        try (Source source = new Source(url, chosen)) {
+            FollowStatus found = new FollowStatus(source, server());
+            if (json) {
+                print(found::writeJson);
+            } else {
+                found.print(out());
+            }
+            return found.isInOrder() ? ExitCode.DONE : ExitCode.NO;
         }
     }
 
@@ -189,44 +201,33 @@ public final class FollowCommand extends SentenceCommand {
         out().line(new String(JsonTree.write(fields), UTF_8));
     }
 
-    /** For each table of the command, whether it is an outbox. */
-    private Map<TableName, Boolean> named() {
-        Map<TableName, Boolean> named = new TreeMap<>();
-        tables.forEach(table -> named.put(SourceCatalog.parseName(table), false));
-        for (String outbox : outboxes) {
-            if (Boolean.FALSE.equals(named.put(SourceCatalog.parseName(outbox), true))) {
-                throw new UsageException(outbox + " is named by both --table and --events: choose one");
-            }
-        }
-        return named;
-    }
-
     private RemoteDatabase server() throws IOException {
         return RemoteDatabaseProvider.required(root(), "follow");
     }
 
-    private String follow(PostgresUrl url, @Nullable FollowerName chosen, Map<TableName, Boolean> named)
+    private String follow(PostgresUrl url, @Nullable FollowerName chosen, Selection selection)
             throws IOException, SQLException {
         try (FollowProgress progress = new FollowProgress(session(), "Following", metricsFile)) {
-            Selection selection = new Selection(named, Set.of(), Map.of(), Map.of(), Set.of(), HashSecret.NONE);
             new Follower(server(), selection, once, repair, progress).run(url, chosen);
             return "Recorded " + CountFormat.format(progress.written(), "change");
         }
     }
 
-    private CheckReport check(PostgresUrl url, @Nullable FollowerName chosen, Set<TableName> named)
+    private CheckReport check(PostgresUrl url, @Nullable FollowerName chosen, Selection selection)
             throws IOException, SQLException {
         try (FollowProgress progress = new FollowProgress(session(), "Checking", null);
                 Source source = new Source(url, chosen)) {
-            return new FollowCheck(source, server(), HashSecret.NONE, progress).run(named);
+            return new FollowCheck(source, server(), selection.secret(), progress)
+                    .run(selection.named().keySet());
         }
     }
 
-    private String remove(PostgresUrl url, @Nullable FollowerName chosen, Set<TableName> named)
+    private String remove(PostgresUrl url, @Nullable FollowerName chosen, Selection selection)
             throws IOException, SQLException {
         try (FollowProgress progress = new FollowProgress(session(), "Removing", null);
                 Source source = new Source(url, chosen)) {
-            return new FollowRemoval(source, server(), HashSecret.NONE, progress).run(named);
+            return new FollowRemoval(source, server(), selection.secret(), progress)
+                    .run(selection.named().keySet(), selection.schemas());
         }
     }
 }

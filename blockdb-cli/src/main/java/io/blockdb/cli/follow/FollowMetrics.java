@@ -2,13 +2,14 @@ package io.blockdb.cli.follow;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.TableName;
 import io.blockdb.io.AtomicOutputFile;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,6 @@ final class FollowMetrics {
     private static final Duration PERIOD = Duration.ofSeconds(5);
 
     private final @Nullable Path file;
-    private final InstantSource clock;
     private final Interval period = new Interval(PERIOD);
 
     /** Null until PostgreSQL has answered once. */
@@ -40,14 +40,15 @@ final class FollowMetrics {
     private long targetLsn;
 
     private long targetMillis;
+    private @Nullable FollowState state;
+    private int waitingTables;
     private long changes;
     private long marked;
     private boolean written;
 
     /** @param file null to write none */
-    FollowMetrics(@Nullable Path file, InstantSource clock) {
+    FollowMetrics(@Nullable Path file) {
         this.file = file;
-        this.clock = clock;
         Path folder = file == null ? null : file.toAbsolutePath().getParent();
         if (file != null && (folder == null || Files.isDirectory(file) || !Files.isWritable(folder))) {
             throw new UsageException(
@@ -60,7 +61,7 @@ final class FollowMetrics {
         name = follower;
         slot = found;
         endOfLog = end;
-        contactMillis = clock.millis();
+        contactMillis = System.currentTimeMillis();
         if (targetMillis == 0) {
             targetLsn = end;
             targetMillis = contactMillis;
@@ -70,12 +71,11 @@ final class FollowMetrics {
     /**
      * The ledger has all commits before an LSN. In a backlog, their times tell the lag. An idle source has no commits, so
      * there the ends of its log that were seen and reached tell it.
-     *
-     * @param commitMicros the time of the newest of these commits; 0 if it is unknown
      */
-    void reached(long lsn, long commitMicros) {
+    void reached(long lsn, Position stored) {
+        state = stored.state();
         position = lsn;
-        completeMillis = Math.max(completeMillis, commitMicros / 1_000);
+        completeMillis = Math.max(completeMillis, stored.latest() / 1_000);
         if (lsn >= targetLsn) {
             completeMillis = Math.max(completeMillis, lsn >= endOfLog ? contactMillis : targetMillis);
             targetLsn = endOfLog;
@@ -85,11 +85,15 @@ final class FollowMetrics {
 
     /** Grows also while the follower cannot work, whatever the cause is. */
     long lagSeconds() {
-        return Math.max(0, clock.millis() - (completeMillis == 0 ? targetMillis : completeMillis)) / 1_000;
+        return Math.max(0, System.currentTimeMillis() - (completeMillis == 0 ? targetMillis : completeMillis)) / 1_000;
     }
 
     long lagBytes() {
         return Math.max(0, endOfLog - Math.max(position, slot == null ? 0 : slot.confirmed()));
+    }
+
+    void waitingTables(int count) {
+        waitingTables = count;
     }
 
     void wrote(int rows) {
@@ -117,7 +121,8 @@ final class FollowMetrics {
         }
         written = true;
         Lines lines = new Lines(name);
-        lines.add("updated_timestamp_seconds", "When the follower wrote this file.", clock.millis() / 1_000);
+        lines.add(
+                "updated_timestamp_seconds", "When the follower wrote this file.", System.currentTimeMillis() / 1_000);
         lines.add("contact_timestamp_seconds", "When PostgreSQL last answered.", contactMillis / 1_000);
         lines.add("lag_seconds", "The ledger has all commits that are older than this.", lagSeconds());
         lines.add("lag_bytes", "The log that the follower has yet to read.", lagBytes());
@@ -127,6 +132,19 @@ final class FollowMetrics {
             if (safe != null) {
                 lines.add("slot_room_bytes", "How much more it keeps before it gives up the slot.", Math.max(0, safe));
             }
+        }
+        if (state != null) {
+            List<TableName> halted = state.select(
+                    table -> table.doubt() != null && !table.doubt().halt().isEmpty());
+            lines.add("tables", "Tables that are followed.", state.followed().size());
+            lines.add(
+                    "doubted_tables",
+                    "Tables that await their comparison.",
+                    state.doubted().size());
+            lines.add(
+                    "waiting_tables",
+                    "Tables that cannot be added or compared until a person acts.",
+                    waitingTables + halted.size());
         }
         lines.add("changes_total", "Rows that were written since the start.", changes);
         lines.add("marked_changes_total", "Those of them that have a mark.", marked);

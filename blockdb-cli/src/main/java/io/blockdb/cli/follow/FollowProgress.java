@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +40,7 @@ final class FollowProgress implements AutoCloseable {
 
     /** @param metricsFile null for none */
     FollowProgress(CliSession session, String title, @Nullable Path metricsFile) {
-        metrics = new FollowMetrics(metricsFile, InstantSource.system());
+        metrics = new FollowMetrics(metricsFile);
         this.session = session;
         this.bar = new ProgressBar(session, title, true);
     }
@@ -87,8 +86,17 @@ final class FollowProgress implements AutoCloseable {
         }
     }
 
-    /** @param backlogEnd the LSN from which on the follower is up to date */
-    void showStreaming(Source source, TransactionAssembler assembler, long backlogEnd) throws SQLException {
+    /** Says how many tables should be followed, but cannot be added yet. */
+    void waitingTables(int count) {
+        metrics.waitingTables(count);
+    }
+
+    /**
+     * @param stored the ledger's position. Nothing is queued, so the assembler is ahead of it only by log without changes
+     * @param backlogEnd the LSN from which on the follower is up to date
+     */
+    void showStreaming(Source source, TransactionAssembler assembler, Position stored, long backlogEnd)
+            throws SQLException {
         long lsn = assembler.position().lsn();
         streaming = true;
         if (!upToDate && assembler.isRecognised() && lsn >= backlogEnd) {
@@ -96,7 +104,7 @@ final class FollowProgress implements AutoCloseable {
             note("the ledger is up to date, and follows new changes");
         }
         if (assembler.isRecognised()) {
-            metrics.reached(lsn, assembler.pendingSince());
+            metrics.reached(lsn, stored);
         }
         if (isDue(source)) {
             bar.show("lag " + metrics.lagSeconds() + " s (" + Sizes.format(metrics.lagBytes()) + "), "

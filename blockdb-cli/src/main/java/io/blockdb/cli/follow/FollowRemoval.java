@@ -2,20 +2,27 @@ package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.follow.columns.ColumnChoice;
 import io.blockdb.cli.follow.columns.HashSecret;
 import io.blockdb.cli.follow.columns.Selection;
 import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.util.Collection;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Stops following tables. It first records the changes that wait in the slot, and then a gap. */
 record FollowRemoval(Source source, RemoteDatabase server, HashSecret secret, FollowProgress progress) {
 
-    /** Removes the named tables, or without any all of them. Returns a sentence for the user. */
-    String run(Set<TableName> named) throws SQLException {
+    /** Removes the named tables and schemas, or without any all of them. Returns a sentence for the user. */
+    String run(Set<TableName> named, Set<String> schemas) throws SQLException {
         String slot = source.name().inSource();
         progress.await(source::tryLock, true, "the follower '" + source.name().text() + "' is running");
         progress.awaitSlot(source, true);
@@ -24,8 +31,9 @@ record FollowRemoval(Source source, RemoteDatabase server, HashSecret secret, Fo
             if (!writer.hasPosition() && source.slot() != null) {
                 throw wouldLose("this ledger has never read the slot " + slot);
             }
-            if (writer.hasPosition() && removeTables(writer, named)) {
-                return "Stopped following " + named + ". The records stay";
+            if (writer.hasPosition() && removeTables(writer, named, schemas)) {
+                return "Stopped following "
+                        + Stream.concat(schemas.stream(), named.stream()).toList() + ". The records stay";
             }
         } catch (IOException e) {
             throw wouldLose(ErrorReport.text(e));
@@ -49,20 +57,36 @@ record FollowRemoval(Source source, RemoteDatabase server, HashSecret secret, Fo
                 "DROP PUBLICATION " + slot + ";");
     }
 
-    /** Returns whether other tables are still followed. */
-    private boolean removeTables(LedgerWriter writer, Set<TableName> named) throws IOException, SQLException {
+    /** Returns whether other tables or schemas are still followed. */
+    private boolean removeTables(LedgerWriter writer, Set<TableName> named, Set<String> schemas)
+            throws IOException, SQLException {
         FollowState before = writer.position().state();
+        before.followed().forEach(name -> before.table(name).choice().requireSecret(secret, name));
         List<TableName> followed = before.select(table -> table.status() != TableState.Status.REMOVED);
         List<TableName> repeated = before.select(table -> table.status() == TableState.Status.REMOVED);
-        Collection<TableName> removed = named.isEmpty()
-                ? followed
-                : FollowCheck.findFollowed(
-                        source,
-                        before,
-                        named.stream()
-                                .filter(name -> before.find(name) != null || !repeated.contains(name))
-                                .toList());
-        boolean others = !removed.containsAll(followed);
+        boolean all = named.isEmpty() && schemas.isEmpty();
+        Map<TableName, TableState> declined = decline(before, named);
+        Set<TableName> removed = new TreeSet<>(
+                all
+                        ? followed
+                        : FollowCheck.findFollowed(
+                                source,
+                                before,
+                                named.stream()
+                                        .filter(name -> before.find(name) != null || !repeated.contains(name))
+                                        .filter(name -> !declined.containsKey(name))
+                                        .toList()));
+        List<String> keptSchemas = new ArrayList<>(all ? List.of() : before.schemas());
+        for (String schema : schemas) {
+            if (!keptSchemas.remove(schema)) {
+                throw new UsageException(
+                        "the schema " + schema + " is not followed; the follower has " + before.schemas());
+            }
+            followed.stream()
+                    .filter(name -> before.table(name).sourceName().startsWith(schema + "."))
+                    .forEach(removed::add);
+        }
+        boolean others = !removed.containsAll(followed) || !keptSchemas.isEmpty();
         try {
             catchUp(writer);
         } catch (FollowException e) {
@@ -70,25 +94,49 @@ record FollowRemoval(Source source, RemoteDatabase server, HashSecret secret, Fo
                 throw wouldLose(e.problem());
             }
             progress.warn("the last changes are not recorded: " + e.problem());
-            if (named.isEmpty()) {
+            if (all) {
                 // The ledger may belong to another source. If not, its next follower finds the gap.
                 return false;
             }
         }
         writer.flush();
-        FollowState state = FollowSetup.takeOver(source, writer, progress, writer.state());
+        FollowState state = FollowSetup.takeOver(source, writer, progress, writer.state())
+                .with(declined)
+                .withSchemas(keptSchemas);
         for (TableName table : removed) {
             if (others) {
                 new Publication(source).remove(state.table(table).membership());
             }
             state = state.with(table, state.table(table).ended(TableState.Status.REMOVED));
         }
-        if (!state.equals(writer.position().state())) {
+        if (others && removed.isEmpty()) {
+            writer.store(state);
+        } else if (!state.equals(writer.position().state())) {
             writer.recordGap(
                     (others ? writer.position() : writer.position().restartedAt(0)).with(state),
                     "stopped following " + removed);
         }
         return others;
+    }
+
+    /** The states that keep named tables out, which wait to be added with their schema. */
+    private Map<TableName, TableState> decline(FollowState state, Set<TableName> named)
+            throws IOException, SQLException {
+        SchemaTables schemas = new SchemaTables(source);
+        Map<String, TableName> unknown = new HashMap<>();
+        named.stream()
+                .filter(name -> !state.tables().containsKey(name))
+                .forEach(name -> unknown.put(name.toString(), name));
+        Map<TableName, TableState> declined = new TreeMap<>();
+        List<SchemaTables.Found> waiting = SchemaTables.wanted(state, schemas.find(state));
+        for (SourceTable table : schemas.describe(waiting).values()) {
+            TableName name = unknown.get(table.name());
+            if (name != null) {
+                TableState never = TableState.admitted(table, false, ColumnChoice.ALL, null, Doubt.Cause.COPY);
+                declined.put(name, never.boundTo(never.oids(), 0).ended(TableState.Status.REMOVED));
+            }
+        }
+        return declined;
     }
 
     private void catchUp(LedgerWriter writer) throws IOException, SQLException {

@@ -7,10 +7,12 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch begins at 1, and rises with each gap
  * @param tables by their names in the ledger, which never change
  * @param incidents the newest gaps and repairs, for the check to list
+ * @param schemas those whose new tables are followed, sorted
  * @param legacy whether release 0.3.0 has written it. See {@link Takeover}
  */
 record FollowState(
@@ -30,12 +33,13 @@ record FollowState(
         Publication.Version publication,
         Map<TableName, TableState> tables,
         List<String> incidents,
+        List<String> schemas,
         boolean legacy) {
 
     static final int INCIDENTS_MAX = 20;
 
     static FollowState first(Source.Identity identity) {
-        return new FollowState(identity, 1, Publication.Version.NONE, Map.of(), List.of(), false);
+        return new FollowState(identity, 1, Publication.Version.NONE, Map.of(), List.of(), List.of(), false);
     }
 
     TableState table(TableName name) {
@@ -79,23 +83,29 @@ record FollowState(
     FollowState with(Map<TableName, TableState> changed) {
         Map<TableName, TableState> all = new TreeMap<>(tables);
         all.putAll(changed);
-        return new FollowState(identity, epoch, publication, all, incidents, legacy);
+        return new FollowState(identity, epoch, publication, all, incidents, schemas, legacy);
     }
 
     FollowState with(Source.Identity found) {
-        return new FollowState(found, epoch, publication, tables, incidents, legacy);
+        return new FollowState(found, epoch, publication, tables, incidents, schemas, legacy);
     }
 
     FollowState with(Publication.Version found) {
-        return new FollowState(identity, epoch, found, tables, incidents, legacy);
+        return new FollowState(identity, epoch, found, tables, incidents, schemas, legacy);
+    }
+
+    FollowState withSchemas(Collection<String> names) {
+        return new FollowState(
+                identity, epoch, publication, tables, incidents, List.copyOf(new TreeSet<>(names)), legacy);
     }
 
     FollowState takenOver() {
-        return new FollowState(identity, epoch, publication, tables, incidents, false);
+        return new FollowState(identity, epoch, publication, tables, incidents, schemas, false);
     }
 
     FollowState afterGap(String cause) {
-        return new FollowState(identity, epoch + 1, publication, tables, incidents, legacy).after(Part.GAP, cause);
+        return new FollowState(identity, epoch + 1, publication, tables, incidents, schemas, legacy)
+                .after(Part.GAP, cause);
     }
 
     /** Adds an incident. Repairs are forgotten first, so that they hide no gap. */
@@ -108,7 +118,7 @@ record FollowState(
                     .orElse(newest.get(0)));
         }
         newest.add(kind + " at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ": " + what);
-        return new FollowState(identity, epoch, publication, tables, newest, legacy);
+        return new FollowState(identity, epoch, publication, tables, newest, schemas, legacy);
     }
 
     /** The record of the source. Release 0.3.0 misses its list {@code tables} there, and so refuses to go on. */
@@ -125,6 +135,7 @@ record FollowState(
             json.writeNumberField("publication_version", publication.version());
             json.writeNumberField("publication_owner", publication.owner());
             JsonText.writeStrings(json, "incidents", incidents);
+            JsonText.writeStrings(json, "schemas", schemas);
         });
     }
 
@@ -142,6 +153,7 @@ record FollowState(
                                 json.number("publication_owner")),
                 legacy ? Takeover.parseTables(json) : tables,
                 json.items("incidents", String.class),
+                json.has("schemas") ? json.items("schemas", String.class) : List.of(),
                 legacy);
     }
 }

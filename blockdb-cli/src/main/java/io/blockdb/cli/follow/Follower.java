@@ -138,7 +138,8 @@ final class Follower {
                     writer.flush();
                     queueing.restart();
                     stream.confirm(assembler.isRecognised() ? writer.position().lsn() : 0);
-                    progress.showStreaming(source, assembler, comparisons.isBusy() ? Long.MAX_VALUE : backlogEnd);
+                    progress.showStreaming(
+                            source, assembler, writer.position(), comparisons.isBusy() ? Long.MAX_VALUE : backlogEnd);
                 }
                 if (!assembler.isBetweenTransactions()) {
                     continue;
@@ -158,7 +159,7 @@ final class Follower {
                 } else if (admitting) {
                     writer.flush();
                     admitting = false;
-                    if (admission.admitSuccessors(watcher)) {
+                    if (admission.admitNew(watcher)) {
                         watcher.readAll();
                     }
                 } else {
@@ -167,6 +168,7 @@ final class Follower {
                 }
             }
             writer.store(assembler.position());
+            progress.showStreaming(source, assembler, writer.position(), Long.MAX_VALUE);
             confirm(source, stream, writer.position().lsn());
         } catch (SQLException e) {
             // Before PostgreSQL 18, a slot fails at a change from a time without its publication.

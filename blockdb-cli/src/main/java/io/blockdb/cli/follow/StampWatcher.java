@@ -2,6 +2,8 @@ package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
+import io.blockdb.cli.follow.columns.SecretNames;
+import io.blockdb.cli.follow.columns.SourceColumn;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -167,11 +169,25 @@ final class StampWatcher {
             progress.note(
                     known.sourceName() + " is now called " + found.name() + ". Its records stay in '" + name + "'");
         }
+        warnOfNewSecrets(known, found);
         if (known.stamp().isContinuedBy(found.stamp())) {
             record(name, known.seenAs(found), details);
         } else {
             doubts.put(name, new Freshness(doubts.get(name)));
             record(name, known.doubted(Doubt.Cause.MIGRATION, since(name)).seenAs(found), details);
+        }
+    }
+
+    /** A migration stops nothing, so a new column with such a name can only be reported. */
+    private void warnOfNewSecrets(TableState known, SourceTable found) {
+        List<SourceColumn> added = found.stamp().numberedColumns().stream()
+                .filter(column -> column.number() > known.stamp().lastNumber())
+                .toList();
+        List<String> secrets = SecretNames.in(found.name(), added, found.stamp().key(), known.choice());
+        if (!secrets.isEmpty()) {
+            progress.warnOnce(
+                    "the new columns " + secrets + " of " + found.name() + " may hold secrets, and go into the"
+                            + " ledger. To keep them out, start the follower with --exclude");
         }
     }
 

@@ -5,6 +5,7 @@ import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.follow.columns.ColumnChoice;
 import io.blockdb.cli.follow.columns.SecretNames;
 import io.blockdb.cli.follow.columns.Selection;
+import io.blockdb.cli.follow.columns.SourceColumn;
 import io.blockdb.cli.postgres.SqlSession;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -27,8 +28,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds tables to a follower: those that the command names, and those that take over the name of a followed one. It checks a
- * table before it publishes it, because PostgreSQL refuses the updates of a published table without a key.
+ * Adds tables to a follower: those that the command names, those of its schemas, and those that take over the name of a
+ * followed one. It checks a table before it publishes it, because PostgreSQL refuses the updates of a published table without a key.
  *
  * <p>An admitted table is in doubt, and its comparison is the first copy. The stream need not stop for that.
  */
@@ -39,6 +40,7 @@ final class TableAdmission {
 
     private final Source source;
     private final SourceCatalog catalog;
+    private final SchemaTables schemas;
     private final RemoteDatabase server;
     private final LedgerWriter writer;
     private final Selection selection;
@@ -49,6 +51,8 @@ final class TableAdmission {
 
     private final Interval barPeriod = new Interval(Duration.ofMinutes(5));
 
+    private boolean recommended;
+
     /** @param cause {@code COPY}, or {@code GAP} if it continues the records of a dropped table */
     private record Candidate(SourceTable table, boolean events, ColumnChoice choice, Doubt.Cause cause) {}
 
@@ -56,6 +60,7 @@ final class TableAdmission {
             Source source, RemoteDatabase server, LedgerWriter writer, Selection selection, FollowProgress progress) {
         this.source = source;
         this.catalog = new SourceCatalog(source);
+        this.schemas = new SchemaTables(source);
         this.server = server;
         this.writer = writer;
         this.selection = selection;
@@ -66,7 +71,14 @@ final class TableAdmission {
      * Applies the command's options, and returns the state for the caller to store. A table may be named by any name that it
      * has had, so the options of a service stay valid through renames and drops.
      */
-    FollowState admitNamed(FollowState state) throws IOException, SQLException {
+    FollowState admitNamed(FollowState stored) throws IOException, SQLException {
+        Set<String> newSchemas = new TreeSet<>(selection.schemas());
+        stored.schemas().forEach(newSchemas::remove);
+        if (!newSchemas.isEmpty()) {
+            schemas.requireSchemas(newSchemas);
+        }
+        FollowState state = stored.withSchemas(
+                Stream.concat(stored.schemas().stream(), newSchemas.stream()).toList());
         Map<TableName, Boolean> named = selection.named();
         Map<String, Long> oids = catalog.resolve(Stream.concat(named.keySet().stream(), selection.chosen().stream())
                 .map(TableName::toString)
@@ -86,13 +98,15 @@ final class TableAdmission {
                 TableState old = state.table(known);
                 events.put(known, named.getOrDefault(given, old.events()));
                 Stamp stamp = table != null && table.oid() == old.oid() ? table.stamp() : old.stamp();
-                ColumnChoice choice = choose(given, old.choice(), stamp, true);
+                ColumnChoice choice = choose(given, old.choice(), columnsWithSuccessor(stamp, table), stamp, true);
                 if (!choice.hidesSameAs(old.choice())) {
                     long since = StampWatcher.since(writer.position());
                     boolean followed = old.status() == TableState.Status.FOLLOWED;
                     changed.put(known, (followed ? old.doubted(Doubt.Cause.COLUMNS, since) : old).with(choice));
                 }
-            } else if (!named.containsKey(given)) {
+            } else if (!named.containsKey(given)
+                    && state.schemas().stream()
+                            .noneMatch(schema -> given.toString().startsWith(schema + "."))) {
                 throw new UsageException(
                         "columns are chosen for " + given + ", which is not followed. Add --table " + given);
             } else if (table == null || table.problem() != null) {
@@ -100,7 +114,16 @@ final class TableAdmission {
             } else {
                 TableName name = freeName(state.with(changed), given);
                 TableState former = state.tables().get(name);
-                ColumnChoice choice = choose(given, inherited(former, table), table.stamp(), former != null);
+                boolean copied = former != null && former.wasPublished();
+                Stamp stamp = table.stamp();
+                ColumnChoice choice =
+                        choose(given, inheritedByName(state, table), stamp.numberedColumns(), stamp, copied);
+                // The table cannot wait like others of its schema, because only its state would remember the choice.
+                FollowException objection =
+                        named.containsKey(given) ? null : SchemaTables.objection(state, table, choice);
+                if (objection != null) {
+                    refusals.add(objection);
+                }
                 candidates.put(name, new Candidate(table, named.getOrDefault(given, false), choice, Doubt.Cause.COPY));
             }
         }
@@ -111,16 +134,69 @@ final class TableAdmission {
         FollowState chosen = state.with(changed);
         chosen.select(table -> table.status() != TableState.Status.REMOVED)
                 .forEach(name -> chosen.table(name).choice().requireSecret(selection.secret(), name));
+        if (!newSchemas.isEmpty()) {
+            addTablesOf(newSchemas, chosen, candidates);
+        }
         candidates.forEach((name, candidate) -> events.put(name, candidate.events()));
         if (events.isEmpty()
+                && chosen.schemas().isEmpty()
                 && chosen.select(table -> table.status() == TableState.Status.DROPPED)
                         .isEmpty()) {
-            throw new UsageException("name the tables to follow with --table or --events");
+            throw new UsageException("name the tables to follow with --schema, --table or --events");
         }
         if (!candidates.isEmpty()) {
             requireDisjoint(chosen, candidates.values());
         }
         return admit(chosen, candidates, events);
+    }
+
+    /**
+     * Adds the present tables of schemas that were not followed before, also those that were once removed. The first poll
+     * reports the ones that must wait.
+     */
+    private void addTablesOf(Set<String> added, FollowState state, Map<TableName, Candidate> candidates)
+            throws IOException, SQLException {
+        Set<Long> named = new HashSet<>();
+        // A table must also wait if it looks like one for which this command chooses columns.
+        Map<TableName, TableState> planned = new TreeMap<>();
+        candidates.forEach((name, each) -> {
+            named.add(each.table().oid());
+            planned.put(name, TableState.admitted(each.table(), each.events(), each.choice(), null, each.cause()));
+        });
+        FollowState all = state.with(planned);
+        List<SchemaTables.Found> found = schemas.find(state).stream()
+                .filter(table -> added.contains(table.schema()) && !named.contains(table.oid()))
+                .filter(table -> !isSuccessor(state, table.name()))
+                .toList();
+        for (SourceTable table : schemas.describe(found).values()) {
+            if (SchemaTables.objection(all, table, inheritedByName(state, table)) == null) {
+                addCandidate(state, table, candidates);
+            }
+        }
+    }
+
+    private void addCandidate(FollowState state, SourceTable table, Map<TableName, Candidate> candidates) {
+        TableName name = freeName(state, TableName.of(table.name()));
+        TableState former = state.tables().get(name);
+        ColumnChoice choice = inheritedByName(state, table);
+        choice.requireSecret(selection.secret(), name);
+        candidates.putIfAbsent(name, new Candidate(table, former != null && former.events(), choice, Doubt.Cause.COPY));
+    }
+
+    /** The choice of the removed table that this one is, or whose name it has. */
+    private static ColumnChoice inheritedByName(FollowState state, SourceTable table) {
+        return Stream.concat(
+                        state.select(former -> former.oid() == table.oid()).stream(),
+                        state.select(former -> former.names().contains(table.name())).stream())
+                .findFirst()
+                .map(name -> inherited(state.table(name), table))
+                .orElse(ColumnChoice.ALL);
+    }
+
+    private static boolean isSuccessor(FollowState state, String name) {
+        return !state.select(table -> table.status() != TableState.Status.REMOVED
+                        && table.names().contains(name))
+                .isEmpty();
     }
 
     /** The followed or dropped table that a name means: the one that has it now, or else one that had it. */
@@ -143,17 +219,30 @@ final class TableAdmission {
                 .isEmpty();
     }
 
-    private ColumnChoice choose(TableName given, ColumnChoice stored, Stamp stamp, boolean copied) {
+    /**
+     * The columns of a known table, and the further ones of the table that has taken its name and will inherit its choice.
+     * These get the number 0, which no column has.
+     */
+    private static List<SourceColumn> columnsWithSuccessor(Stamp stamp, @Nullable SourceTable holder) {
+        List<SourceColumn> columns = new ArrayList<>(stamp.numberedColumns());
+        for (Stamp.Column column :
+                holder == null ? List.<Stamp.Column>of() : holder.stamp().columns()) {
+            if (stamp.columns().stream().noneMatch(own -> own.name().equals(column.name()))) {
+                columns.add(new SourceColumn(0, column.name()));
+            }
+        }
+        return columns;
+    }
+
+    private ColumnChoice choose(
+            TableName given, ColumnChoice stored, List<SourceColumn> columns, Stamp stamp, boolean copied) {
         return selection.chosen().contains(given)
-                ? selection.choose(given, stored, stamp.numberedColumns(), stamp.key(), copied)
+                ? selection.choose(given, stored, columns, stamp.key(), copied)
                 : stored;
     }
 
     /** What was left out of a table stays out, also of its successor. */
-    private static ColumnChoice inherited(@Nullable TableState former, SourceTable table) {
-        if (former == null) {
-            return ColumnChoice.ALL;
-        }
+    private static ColumnChoice inherited(TableState former, SourceTable table) {
         return (former.oid() == table.oid() ? former.choice() : former.choice().forSuccessor())
                 .learn(table.stamp().numberedColumns());
     }
@@ -194,42 +283,75 @@ final class TableAdmission {
     }
 
     /**
-     * Admits each table that has taken over a name of a followed one. One that cannot be followed yet stops nothing, and is
-     * tried again. Returns whether the state has changed.
+     * Admits each table that has taken over a name of a followed one, and each new table of the schemas. One that cannot be
+     * followed yet stops nothing, and is tried again. Returns whether the state has changed.
      *
      * @param watcher has just read all stamps, so the stored names are the present ones
      */
-    boolean admitSuccessors(StampWatcher watcher) throws IOException, SQLException {
+    boolean admitNew(StampWatcher watcher) throws IOException, SQLException {
         FollowState start = writer.state();
         Set<String> vacated = new TreeSet<>();
         start.select(table -> table.status() != TableState.Status.REMOVED)
                 .forEach(name -> vacated.addAll(start.table(name).names()));
         // A dropped table keeps its name until the log has no more of its changes.
         start.followed().forEach(name -> vacated.remove(start.table(name).sourceName()));
-        if (vacated.isEmpty()) {
-            return false;
+        Set<Long> successors = new TreeSet<>(
+                vacated.isEmpty() ? List.of() : catalog.resolve(vacated).values());
+        successors.removeIf(oid -> watcher.nameOf(oid) != null || wasRemoved(start, oid));
+        Set<Long> oids = new TreeSet<>(successors);
+        if (!start.schemas().isEmpty()) {
+            SchemaTables.wanted(start, schemas.find(start)).stream()
+                    .filter(table -> !isSuccessor(start, table.name()))
+                    .forEach(table -> oids.add(table.oid()));
         }
         if (barPeriod.isDue()) {
             barred.clear();
         }
-        Set<Long> oids = new HashSet<>(catalog.resolve(vacated).values());
-        oids.removeIf(oid -> watcher.nameOf(oid) != null || wasRemoved(start, oid) || barred.contains(oid));
-        boolean admitted = false;
-        for (SourceTable table : catalog.read(oids).tables().values()) {
-            source.sql().execute("SET lock_timeout = " + LOCK_MILLIS);
-            try {
-                admitted |= admitSuccessor(table);
-            } catch (FollowException e) {
-                progress.warn("the new table " + table.name() + " is not followed yet: " + e.withStatements());
-            } catch (SQLException e) {
-                if (!SqlSession.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
-                    throw e;
-                }
-                progress.warn("the new table " + table.name() + " is not followed yet, because it is locked");
-            }
-            source.sql().execute("SET lock_timeout = 0");
+        int waiting = oids.size();
+        oids.removeAll(barred);
+        int admitted = 0;
+        for (SourceTable table : oids.isEmpty()
+                ? List.<SourceTable>of()
+                : catalog.read(oids).tables().values()) {
+            admitted += attempt(table, successors.contains(table.oid())) ? 1 : 0;
         }
+        progress.waitingTables(waiting - admitted);
+        return admitted > 0;
+    }
+
+    private boolean attempt(SourceTable table, boolean successor) throws IOException, SQLException {
+        boolean admitted = false;
+        source.sql().execute("SET lock_timeout = " + LOCK_MILLIS);
+        try {
+            admitted = successor ? admitSuccessor(table) : admitOfSchema(table);
+        } catch (FollowException e) {
+            progress.warnOnce("the table " + table.name() + " is not followed yet: " + e.withStatements());
+        } catch (SQLException e) {
+            // It is locked, or was dropped or renamed a moment ago.
+            if (!String.valueOf(e.getSQLState()).matches(SqlSession.LOCK_NOT_AVAILABLE + "|42P01")) {
+                throw e;
+            }
+            progress.warn("the table " + table.name() + " is not followed yet, because it is locked or being altered");
+        }
+        source.sql().execute("SET lock_timeout = 0");
         return admitted;
+    }
+
+    private boolean admitOfSchema(SourceTable table) throws IOException, SQLException {
+        FollowState state = writer.state();
+        FollowException objection = SchemaTables.objection(state, table, inheritedByName(state, table));
+        if (objection != null) {
+            throw objection;
+        }
+        Map<TableName, Candidate> candidates = new TreeMap<>();
+        addCandidate(state, table, candidates);
+        if (table.partitioned()) {
+            requireDisjoint(state, candidates.values());
+        }
+        Map<TableName, Boolean> events = new TreeMap<>();
+        candidates.forEach((name, candidate) -> events.put(name, candidate.events()));
+        writer.store(admit(state, candidates, events));
+        return true;
     }
 
     private boolean admitSuccessor(SourceTable table) throws IOException, SQLException {
@@ -247,6 +369,14 @@ final class TableAdmission {
             throw table.problem();
         }
         TableState former = state.table(predecessor);
+        boolean bySchema =
+                state.schemas().stream().anyMatch(schema -> table.name().startsWith(schema + "."))
+                        && selection.named().keySet().stream()
+                                .noneMatch(name -> name.toString().equals(table.name()));
+        FollowException objection = bySchema ? SchemaTables.objection(state, table, inherited(former, table)) : null;
+        if (objection != null) {
+            throw objection;
+        }
         boolean continues = former.status() == TableState.Status.DROPPED;
         // Such a table is usually a copy. Its comparison could not see the erased records of the other ledger table.
         RowKey erased = continues ? null : writer.findErased(predecessor);
@@ -276,8 +406,14 @@ final class TableAdmission {
             requireNothingErasedUnderOtherNames(
                     state, candidate.getKey(), candidate.getValue().table());
         }
-        new LedgerTables(server, source.name()).prepare(events, state.tables().keySet());
-        if (candidates.isEmpty()) {
+        Set<TableName> own = new HashSet<>(state.select(TableState::wasPublished));
+        if (writer.hasPosition()) {
+            own.add(source.name().position());
+        }
+        new LedgerTables(server, source.name()).prepare(events, own);
+        // A schema may have no table yet, but the slot must not be older than the publication.
+        if (candidates.isEmpty()
+                && (state.schemas().isEmpty() || !state.followed().isEmpty())) {
             return state;
         }
         List<SourceTable> tables =
@@ -291,10 +427,13 @@ final class TableAdmission {
         candidates.forEach((name, candidate) -> {
             // The stamp stays the one for which the columns were chosen. The next reading finds any difference.
             SourceTable table = candidate.table();
+            // The log has no earlier rows of a table that is published only now.
             TableState first = TableState.admitted(
                     table,
                     candidate.events(),
-                    candidate.choice(),
+                    table.membership() == 0
+                            ? candidate.choice().settled(table.stamp().numberedColumns())
+                            : candidate.choice(),
                     state.tables().get(name),
                     candidate.cause());
             admitted.put(
@@ -329,8 +468,8 @@ final class TableAdmission {
         progress.note(table.name() + " has the key " + stamp.key() + ". Keys can never be erased");
         List<String> secrets = SecretNames.in(table.name(), stamp.numberedColumns(), stamp.key(), choice);
         if (!secrets.isEmpty()) {
-            progress.warn(
-                    "the columns " + secrets + " of " + table.name() + " may hold secrets, and go into the ledger");
+            progress.warn("the columns " + secrets + " of " + table.name()
+                    + " may hold secrets, and go into the ledger." + " --exclude and --hash-key keep them out");
         }
     }
 
@@ -342,7 +481,8 @@ final class TableAdmission {
                 .filter(table -> !table.fullIdentity()
                         && (table.omitted().isEmpty() || source.version() < SourceCatalog.GENERATED_COLUMNS_VERSION))
                 .toList();
-        if (!tables.isEmpty()) {
+        if (!tables.isEmpty() && !recommended) {
+            recommended = true;
             progress.note("after a migration, some changes will be marked as \"" + Doubt.Mark.MIGRATION.text
                     + "\". To avoid nearly all marks, at the price of more WAL, run: ALTER TABLE "
                     + tables.get(0).sqlName() + " REPLICA IDENTITY FULL;"

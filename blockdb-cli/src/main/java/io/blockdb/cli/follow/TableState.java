@@ -60,6 +60,11 @@ record TableState(
         return oids.get(0);
     }
 
+    /** False for a table of a schema that was removed before it was ever followed. */
+    boolean wasPublished() {
+        return status != Status.REMOVED || membership != 0;
+    }
+
     String sourceName() {
         return names.get(0);
     }

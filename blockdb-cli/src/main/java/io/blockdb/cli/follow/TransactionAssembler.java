@@ -74,11 +74,6 @@ final class TransactionAssembler {
         return recognised && transaction == null;
     }
 
-    /** When the transaction that is being applied was committed, in microseconds; 0 if the log has none at this place. */
-    long pendingSince() {
-        return begin.micros();
-    }
-
     boolean isDone() {
         return isBetweenTransactions() && position.lsn() >= until;
     }

@@ -1,0 +1,120 @@
+package io.blockdb.cli.follow;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.follow.columns.HashSecret;
+import io.blockdb.cli.follow.columns.Selection;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code follow} that choose tables and columns. */
+final class SelectionOptions {
+
+    /** A name, which needs double quotes if it has a dot or a comma. */
+    private static final String NAME = "(?:\"[^\"]++\"|[^\".,]++)";
+
+    /** One item of a list of columns. Without a table, it belongs to that of the item before. */
+    private static final Pattern ITEM =
+            Pattern.compile("(?:(?<table>" + NAME + "(?:\\." + NAME + ")?)\\.)?(?<column>" + NAME + ")(?:,(?=.)|\\z)");
+
+    @Option(
+            names = {"-t", "--table"},
+            paramLabel = "SCHEMA.TABLE",
+            description = "A table to follow. Repeat it for each table.")
+    private List<String> tables = new ArrayList<>();
+
+    @Option(
+            names = "--events",
+            paramLabel = "SCHEMA.TABLE",
+            description = "An outbox: keep each inserted row, and ignore deletes. May be repeated.")
+    private List<String> outboxes = new ArrayList<>();
+
+    @Option(
+            names = "--schema",
+            paramLabel = "SCHEMA",
+            description = "Follow all tables of a schema, also future ones. One that may hold secrets waits for you.")
+    private List<String> schemas = new ArrayList<>();
+
+    @Option(
+            names = "--exclude",
+            paramLabel = "TABLE.COLUMN,...",
+            description = "Leave these columns out of the ledger. The follower remembers that.")
+    private List<String> excluded = new ArrayList<>();
+
+    @Option(
+            names = "--columns",
+            paramLabel = "TABLE.COLUMN,...",
+            description = "Record only these columns of a table, and no future ones.")
+    private List<String> listed = new ArrayList<>();
+
+    @Option(
+            names = "--hash-key",
+            paramLabel = "SCHEMA.TABLE",
+            description = "Record an HMAC in place of the table's keys. Choose it before the first copy.")
+    private List<String> hashed = new ArrayList<>();
+
+    @Option(
+            names = "--secret-file",
+            paramLabel = "FILE",
+            description = "The secret of --hash-key. Each later start, check and removal needs it too.")
+    private @Nullable Path secretFile;
+
+    Selection parse() throws IOException {
+        Map<TableName, Boolean> named = new TreeMap<>();
+        tables.forEach(table -> named.put(SourceCatalog.parseName(table), false));
+        for (String outbox : outboxes) {
+            if (Boolean.FALSE.equals(named.put(SourceCatalog.parseName(outbox), true))) {
+                throw new UsageException(outbox + " is named by both --table and --events: choose one");
+            }
+        }
+        return new Selection(
+                named,
+                new TreeSet<>(schemas.stream().map(SelectionOptions::unquoted).toList()),
+                columns("--exclude", excluded),
+                columns("--columns", listed),
+                new TreeSet<>(hashed.stream().map(SourceCatalog::parseName).toList()),
+                secretFile == null ? HashSecret.NONE : HashSecret.read(secretFile));
+    }
+
+    private static Map<TableName, Set<String>> columns(String option, List<String> lists) {
+        Map<TableName, Set<String>> columns = new TreeMap<>();
+        for (String list : lists) {
+            Matcher item = ITEM.matcher(list);
+            TableName table = null;
+            int at = 0;
+            do {
+                boolean found =
+                        !list.contains("://") && item.region(at, list.length()).lookingAt();
+                if (found && item.group("table") != null) {
+                    table = SourceCatalog.parseName(item.group("table"));
+                }
+                if (!found || table == null) {
+                    // An address in the wrong place may have a password.
+                    throw new UsageException(
+                            option + ": expected SCHEMA.TABLE.COLUMN, and further columns after commas;" + " found "
+                                    + (list.contains("://") ? "an address" : "'" + list + "'"));
+                }
+                columns.computeIfAbsent(table, unused -> new TreeSet<>()).add(unquoted(item.group("column")));
+                at = item.end();
+            } while (at < list.length());
+        }
+        return columns;
+    }
+
+    private static String unquoted(String name) {
+        if (name.contains("://")) {
+            throw new UsageException("expected a name, found an address");
+        }
+        return name.replace("\"", "");
+    }
+}

@@ -101,6 +101,17 @@ describe("input", { timeout: 120_000 }, () => {
     }
   });
 
+  test("a search for a reference ignores the mark of a follower", async () => {
+    const { url, keys } = await single;
+    const db = new BlockDb(url, { keys });
+    const marks = [" | may include a migration", " | may include earlier changes", " | may include a migration!"];
+    for (const [i, mark] of marks.entries()) {
+      await db.put(`marked/${i}`, "v", { table, onBehalfOf: "ann", reference: `T-17${mark}` });
+    }
+    const changes = await all(db.diff({ table, prefix: "marked/", author: "/ann#T-17", verify: true }));
+    assert.equal(changes.map((change) => Buffer.from(change.key).toString()).join(), "marked/0,marked/1");
+  });
+
   test("a write with another end user is not proved", async (t) => {
     const { url, keys } = await single;
     const front = await Front.start(t, url);

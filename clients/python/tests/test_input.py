@@ -115,6 +115,13 @@ def test_other_authors_read_as_before(text: str) -> None:
     assert Author.parse(text).matches(text)
 
 
+@pytest.mark.parametrize("mark", [" | may include a migration", " | may include earlier changes"])
+def test_a_search_ignores_the_mark_of_a_follower(mark: str) -> None:
+    assert all(map(Author.parse(f"/ann#T-17{mark}").matches, ["/ann#T-17", f"/ann#T-17{mark}"]))
+    assert not Author.parse(f"/ann#T-17{mark}!").matches("/ann#T-17")
+    assert not Author.parse("/ann#T-17").matches(f"/ann#T-17{mark}")
+
+
 def test_a_search_finds_the_principal_or_the_end_user() -> None:
     author = Author.parse(f"{ID}/ann#T-17")
     assert all(map(author.matches, [ID, "ann", "/ann", "/ann#T-17", f"{ID}/ann", f"{ID}/ann#T-17"]))

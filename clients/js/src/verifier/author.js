@@ -6,6 +6,8 @@
  * @typedef {{principal: string, onBehalfOf?: string, reference?: string}} Author
  */
 
+const followMark = / \| may include (?:a migration|earlier changes)$/;
+
 /**
  * @param {string} author as the ledger has it
  * @returns {Author}
@@ -26,6 +28,7 @@ export function quotedIfUnusual(text) {
 
 /**
  * Whether a search finds an author. An id finds all that its principal has written, and never an end user.
+ * A reference is also found with a mark of the command `follow` at its end.
  *
  * @param {string} author as the ledger has it
  * @param {string} wanted an id, `USER`, `/USER` or `ID/USER`; the last two may end with `#REFERENCE`
@@ -41,6 +44,6 @@ export function isAuthor(author, wanted) {
   return (
     asked.onBehalfOf === onBehalfOf &&
     (asked.principal || principal) === principal &&
-    (asked.reference ?? reference) === reference
+    [undefined, reference, reference?.replace(followMark, "")].includes(asked.reference)
   );
 }

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 _ID = re.compile("[0-9a-f]{16}")
 _WITH_END_USER = re.compile(f"({_ID.pattern}|)/([^/#]+)(?:#(.+))?", re.DOTALL)
+_FOLLOW_MARK = re.compile(r" \| may include (?:a migration|earlier changes)\Z")
 
 
 @dataclass(frozen=True)
@@ -23,12 +24,17 @@ class Author:
         return Author(parts[1], parts[2], parts[3]) if parts else Author(author or "")
 
     def matches(self, wanted: str) -> bool:
-        """Whether `Client.diff` finds it with this `author`. An id never finds an end user."""
+        """Whether `Client.diff` finds it with this `author`. An id never finds an end user.
+
+        A reference is also found with a mark of the command `follow` at its end.
+        """
         asked = Author.parse(wanted)
         if self.on_behalf_of is None or asked.on_behalf_of is None:
             is_user = self.on_behalf_of is not None and not _ID.fullmatch(wanted)
             return wanted == (self.on_behalf_of if is_user else self.principal)
-        return self == Author(asked.principal or self.principal, asked.on_behalf_of, asked.reference or self.reference)
+        references = (None, self.reference, _FOLLOW_MARK.sub("", self.reference or ""))
+        is_same_user = asked.on_behalf_of == self.on_behalf_of and asked.principal in ("", self.principal)
+        return is_same_user and asked.reference in references
 
 
 def end_user_fields(author: Author) -> dict[str, object]:

@@ -30,6 +30,9 @@ public record Author(String principal, String endUser, String reference) {
     private static final Pattern WITH_END_USER =
             Pattern.compile("(" + PRINCIPAL + ")/(" + END_USER + ")(?:#(.+))?", Pattern.DOTALL);
 
+    /** What the command follow appends to a reference when a change may show more than its user did. */
+    private static final Pattern MARK = Pattern.compile(" \\| may include (?:a migration|earlier changes)\\z");
+
     /** Other users and references are shown in quotes, so that no part of them seems to name a principal. */
     private static final Pattern PLAIN = Pattern.compile("(?![0-9a-f]{16})[\\p{L}\\p{N} @._|:+-]+");
 
@@ -108,7 +111,8 @@ public record Author(String principal, String endUser, String reference) {
     /**
      * Whether a search for an author finds this one. An id finds all that its principal has written, and never an end
      * user. {@code USER} and {@code /USER} find an end user through any principal, and {@code ID/USER} through one.
-     * {@code #REFERENCE} narrows the last two.
+     * {@code #REFERENCE} narrows the last two. It also finds the reference with a mark of the command {@code follow}
+     * at its end, such as {@code T-17 | may include a migration}.
      */
     public boolean matches(String wanted) {
         if (!hasEndUser()) {
@@ -120,7 +124,9 @@ public record Author(String principal, String endUser, String reference) {
         }
         return asked.endUser.equals(endUser)
                 && (asked.principal.isEmpty() || asked.principal.equals(principal))
-                && (asked.reference.isEmpty() || asked.reference.equals(reference));
+                && (asked.reference.isEmpty()
+                        || asked.reference.equals(reference)
+                        || asked.reference.equals(MARK.matcher(reference).replaceFirst("")));
     }
 
     /**

@@ -91,6 +91,17 @@ class AuthorTest {
     }
 
     @Test
+    void aSearchIgnoresTheMarkOfAFollower() {
+        for (String mark : List.of(" | may include a migration", " | may include earlier changes")) {
+            Author marked = Author.parse("/ann#T-17" + mark);
+            assertTrue(marked.matches("/ann#T-17") && marked.matches("/ann#T-17" + mark));
+            assertFalse(marked.matches("/ann#T-1"));
+            assertFalse(Author.parse("/ann#T-17").matches("/ann#T-17" + mark));
+            assertFalse(Author.parse("/ann#T-17" + mark + "!").matches("/ann#T-17"));
+        }
+    }
+
+    @Test
     void aDescriptionHasBoth() {
         assertEquals(
                 "ann, through web-shop (" + SHOP + "), reference T-17",

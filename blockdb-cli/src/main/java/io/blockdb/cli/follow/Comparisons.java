@@ -39,7 +39,7 @@ final class Comparisons {
     private final FollowProgress progress;
     private final Map<TableName, Job> jobs = new HashMap<>();
     private final Interval writersPeriod = new Interval(WRITERS_PERIOD);
-    private final Interval patience = new Interval(Duration.ofSeconds(5));
+    private final Interval patience = new Interval(Duration.ofSeconds(2));
 
     /** The table that has the next step. Only that one may hold a chunk. */
     private @Nullable TableName current;

@@ -44,13 +44,19 @@ class FollowSchemaTest extends FollowFixture {
     @Test
     void aCopyOfATableWithHiddenColumnsWaits() throws Exception {
         query("CREATE TABLE backup (LIKE t INCLUDING ALL); INSERT INTO backup TABLE t");
-        says(0, "public.backup has the columns of public.t", follow("--once --schema public --exclude t.v"));
+        says(
+                0,
+                "public.backup has columns that are left out of public.t",
+                follow("--once --schema public --exclude t.v"));
         assertEquals("t", published());
         says(0, "Stopped following [public.backup]", follow("--remove -t backup"));
         says(0, "Recorded 0", follow("--once --schema public"));
         says(0, "Not followed: public.backup", follow("--check"));
         assertEquals(List.of(), recorded("gap"));
         sync("backup");
+        says(0, "Stopped following", follow("--remove -t t"));
+        says(0, "Recorded 0", follow("--once --schema public --exclude t.v"));
+        assertEquals("backup", published());
     }
 
     @Test

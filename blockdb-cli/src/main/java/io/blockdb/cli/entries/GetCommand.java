@@ -58,6 +58,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli get YmluYXJ5 --base64",
             "  blockdb-cli get greeting --at 12          as it was when block 12 was the newest",
             "  blockdb-cli get greeting --at 2026-06-30T23:59:59Z",
+            "  blockdb-cli get 17 --at source:2026-06-30 by the clock of a followed PostgreSQL",
             "  blockdb-cli get greeting --output json    with its position in the ledger, and its author",
             "  blockdb-cli get greeting --receipt FILE   with a receipt that proves it to others",
             "  blockdb-cli get greeting --verified       only if it is in the signed history",

@@ -3,7 +3,6 @@ package io.blockdb.cli.follow;
 import io.blockdb.base.Spelling;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.follow.columns.ColumnChoice;
-import io.blockdb.cli.follow.columns.SecretNames;
 import io.blockdb.cli.follow.columns.SourceColumn;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
@@ -122,9 +121,9 @@ record SchemaTables(Source source) {
         }
         String name = table.name();
         Stamp stamp = table.stamp();
-        String cure = "Start the follower with --exclude " + name + ".COLUMN, --columns or --hash-key, or with --table "
-                + name + " to record them. --remove --table " + name + " leaves the table out";
-        List<String> secrets = new ArrayList<>(SecretNames.in(name, stamp.numberedColumns(), stamp.key(), choice));
+        String cure =
+                "Start the follower with --exclude, --columns or --hash-key for it, or with --table to record all";
+        List<String> secrets = new ArrayList<>(table.suspiciousColumns(choice));
         // A person has listed these, or has accepted them in an earlier table of this name.
         secrets.removeAll(choice.listed().names());
         for (TableName earlier :
@@ -134,17 +133,26 @@ record SchemaTables(Source source) {
         if (!secrets.isEmpty()) {
             return FollowException.refusal("the columns " + secrets + " of " + name + " may hold secrets", cure);
         }
-        // A backup of a table, or its detached partition, has the same secrets under any names.
-        Set<String> columns = columnNames(stamp);
-        return !choice.isAll()
+        List<TableName> originals = choice.isAll() ? state.select(other -> isCopyOf(other, stamp)) : List.of();
+        return originals.isEmpty()
                 ? null
-                : state
-                        .select(other -> !other.choice().isAll() && columns.containsAll(columnNames(other.stamp())))
-                        .stream()
-                        .findFirst()
-                        .map(other -> FollowException.refusal(
-                                name + " has the columns of " + other + ", of which some are left out", cure))
-                        .orElse(null);
+                : FollowException.refusal(name + " has columns that are left out of " + originals.get(0), cure);
+    }
+
+    /**
+     * Whether a table has a hidden column of another, and most of its columns. A backup, a detached partition and a table that
+     * is about to replace the other look like that. One shared name alone would hold up too many tables.
+     */
+    private static boolean isCopyOf(TableState other, Stamp stamp) {
+        if (other.choice().isAll()) {
+            return false;
+        }
+        Set<String> names = columnNames(stamp);
+        List<SourceColumn> shared = other.stamp().numberedColumns().stream()
+                .filter(column -> names.contains(column.name()))
+                .toList();
+        return 2 * shared.size() > other.stamp().columns().size()
+                && shared.stream().anyMatch(other.choice()::hides);
     }
 
     private static Set<String> columnNames(Stamp stamp) {

@@ -1,5 +1,7 @@
 package io.blockdb.cli.follow;
 
+import io.blockdb.cli.follow.columns.ColumnChoice;
+import io.blockdb.cli.follow.columns.SecretNames;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -27,4 +29,15 @@ record SourceTable(
         long membership,
         long estimate,
         Stamp stamp,
-        @Nullable FollowException problem) {}
+        @Nullable FollowException problem) {
+
+    /** bigint, smallint and integer. */
+    private static final Set<Long> INTEGER_TYPES = Set.of(20L, 21L, 23L);
+
+    /** The names of the columns that would be recorded although they suggest a secret. */
+    List<String> suspiciousColumns(ColumnChoice choice) {
+        boolean serial = stamp.columns().stream()
+                .allMatch(column -> !stamp.key().contains(column.name()) || INTEGER_TYPES.contains(column.type()));
+        return SecretNames.in(name, stamp.numberedColumns(), stamp.key(), serial, choice);
+    }
+}

@@ -2,11 +2,10 @@ package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
-import io.blockdb.cli.follow.columns.SecretNames;
-import io.blockdb.cli.follow.columns.SourceColumn;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -180,10 +179,9 @@ final class StampWatcher {
 
     /** A migration stops nothing, so a new column with such a name can only be reported. */
     private void warnOfNewSecrets(TableState known, SourceTable found) {
-        List<SourceColumn> added = found.stamp().numberedColumns().stream()
-                .filter(column -> column.number() > known.stamp().lastNumber())
-                .toList();
-        List<String> secrets = SecretNames.in(found.name(), added, found.stamp().key(), known.choice());
+        List<String> secrets =
+                new ArrayList<>(found.suspiciousColumns(known.seenAs(found).choice()));
+        known.stamp().columns().forEach(column -> secrets.remove(column.name()));
         if (!secrets.isEmpty()) {
             progress.warnOnce(
                     "the new columns " + secrets + " of " + found.name() + " may hold secrets, and go into the"

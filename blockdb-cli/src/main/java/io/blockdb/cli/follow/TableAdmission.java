@@ -3,7 +3,6 @@ package io.blockdb.cli.follow;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.follow.columns.ColumnChoice;
-import io.blockdb.cli.follow.columns.SecretNames;
 import io.blockdb.cli.follow.columns.Selection;
 import io.blockdb.cli.follow.columns.SourceColumn;
 import io.blockdb.cli.postgres.SqlSession;
@@ -100,6 +99,8 @@ final class TableAdmission {
                 Stamp stamp = table != null && table.oid() == old.oid() ? table.stamp() : old.stamp();
                 ColumnChoice choice = choose(given, old.choice(), columnsWithSuccessor(stamp, table), stamp, true);
                 if (!choice.hidesSameAs(old.choice())) {
+                    progress.note("the new choice of columns changes the current records of '" + known
+                            + "'. Earlier values stay until you erase them");
                     long since = StampWatcher.since(writer.position());
                     boolean followed = old.status() == TableState.Status.FOLLOWED;
                     changed.put(known, (followed ? old.doubted(Doubt.Cause.COLUMNS, since) : old).with(choice));
@@ -118,6 +119,12 @@ final class TableAdmission {
                 Stamp stamp = table.stamp();
                 ColumnChoice choice =
                         choose(given, inheritedByName(state, table), stamp.numberedColumns(), stamp, copied);
+                if (!named.containsKey(given)
+                        && wasRemoved(state, table.oid())
+                        && newSchemas.isEmpty()
+                        && choice.hidesSameAs(inheritedByName(state, table))) {
+                    continue; // The old options of a service do not undo a removal.
+                }
                 // The table cannot wait like others of its schema, because only its state would remember the choice.
                 FollowException objection =
                         named.containsKey(given) ? null : SchemaTables.objection(state, table, choice);
@@ -466,7 +473,7 @@ final class TableAdmission {
                     + ", which PostgreSQL's log leaves out");
         }
         progress.note(table.name() + " has the key " + stamp.key() + ". Keys can never be erased");
-        List<String> secrets = SecretNames.in(table.name(), stamp.numberedColumns(), stamp.key(), choice);
+        List<String> secrets = table.suspiciousColumns(choice);
         if (!secrets.isEmpty()) {
             progress.warn("the columns " + secrets + " of " + table.name()
                     + " may hold secrets, and go into the ledger." + " --exclude and --hash-key keep them out");

@@ -20,9 +20,14 @@ public final class SecretNames {
 
     private SecretNames() {}
 
-    /** The names of the columns that a choice records although they suggest a secret. */
-    public static List<String> in(String table, List<SourceColumn> columns, List<String> key, ColumnChoice choice) {
-        boolean secretKey = TABLE.matcher(words(table)).matches();
+    /**
+     * The names of the columns that a choice records although they suggest a secret.
+     *
+     * @param serial whether the key has only integers, which are too easy to guess for a secret
+     */
+    public static List<String> in(
+            String table, List<SourceColumn> columns, List<String> key, boolean serial, ColumnChoice choice) {
+        boolean secretKey = !serial && TABLE.matcher(words(table)).matches();
         return columns.stream()
                 .filter(column -> !choice.hides(column))
                 .map(SourceColumn::name)

@@ -124,7 +124,8 @@ class ColumnChoiceTest {
                 "shipping");
         assertEquals(
                 List.of("passwordHash", "API key", "reset_token"),
-                SecretNames.in("public.users", columns, KEY, ColumnChoice.ALL));
-        assertEquals(KEY, SecretNames.in("public.user_sessions", USERS, KEY, withoutPassword()));
+                SecretNames.in("public.users", columns, KEY, false, ColumnChoice.ALL));
+        assertEquals(KEY, SecretNames.in("public.user_sessions", USERS, KEY, false, withoutPassword()));
+        assertEquals(List.of(), SecretNames.in("public.user_sessions", USERS, KEY, true, withoutPassword()));
     }
 }

@@ -41,7 +41,7 @@ class FollowHistoryTest extends FollowFixture {
     void randomMigrationsBesideWritersLeaveATrueHistory() throws Exception {
         Random random = Seed.random();
         HistoryOracle oracle = new HistoryOracle(postgres, random);
-        start(HistoryOracle.OPTIONS);
+        start(HistoryOracle.OPTIONS + oracle.addSecret());
         // The writers begin during the first copy.
         follower.awaitMessage("copying");
         for (int round = 0; round < Sample.size("blockdb.follow.rounds", 1, 3); round++) {

@@ -50,7 +50,8 @@ final class HistoryOracle {
             CREATE TABLE oracle (n bigserial, tbl text, usr text, old jsonb, new jsonb);
             CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
                 INSERT INTO oracle (tbl, usr, old, new)
-                VALUES (TG_ARGV[0], nullif(current_setting('app.usr', true), ''), to_jsonb(OLD), to_jsonb(NEW));
+                VALUES (TG_ARGV[0], nullif(current_setting('app.usr', true), ''), 
+                    to_jsonb(OLD) - 'secret', to_jsonb(NEW) - 'secret');
                 RETURN NULL;
             END$$""";
 
@@ -154,10 +155,18 @@ final class HistoryOracle {
         }
     }
 
+    /** Adds a column that no noted row has, so the rules fail if an entry has it. Returns the options that leave it out. */
+    String addSecret() throws SQLException {
+        for (String table : TABLES) {
+            migrate("ALTER TABLE " + table + " ADD secret text DEFAULT 'hush'");
+        }
+        return " --exclude t.secret --exclude f.secret --exclude p.secret";
+    }
+
     /** Notes all rows that have not been noted yet. */
     String dump() {
         return TABLES.stream()
-                .map(table -> ("INSERT INTO oracle (tbl, new) SELECT '%1$s', to_jsonb(r) FROM %2$s r"
+                .map(table -> ("INSERT INTO oracle (tbl, new) SELECT '%1$s', to_jsonb(r) - 'secret' FROM %2$s r"
                                 + " EXCEPT SELECT tbl, new FROM oracle")
                         .formatted(table, names.get(table)))
                 .collect(Collectors.joining("; "));
@@ -275,7 +284,7 @@ final class HistoryOracle {
                         PostgresProcess.query(sql, """
                         SELECT id, to_jsonb(r), value FROM %s r FULL JOIN (
                             SELECT DISTINCT ON (key) key, value FROM steps WHERE tbl = '%s' ORDER BY key, sequence DESC) last
-                        ON key = id::text WHERE jsonb_strip_nulls(value) IS DISTINCT FROM jsonb_strip_nulls(to_jsonb(r))
+                        ON key = id::text WHERE jsonb_strip_nulls(value) IS DISTINCT FROM jsonb_strip_nulls(to_jsonb(r) - 'secret')
                         LIMIT 3""".formatted(names.get(table), table)),
                         "6. In the end, the records are the rows");
             }

@@ -1,8 +1,11 @@
 package io.blockdb.cli.follow;
 
+import static io.blockdb.testing.Await.await;
+
 import io.blockdb.cli.follow.columns.ColumnChoice;
 import io.blockdb.cli.follow.columns.ColumnFilter;
 import io.blockdb.cli.follow.columns.HashSecret;
+import io.blockdb.cli.output.Cancellation;
 import io.blockdb.cli.postgres.SqlSession;
 import java.io.IOException;
 import java.sql.Connection;
@@ -16,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,6 +105,31 @@ final class ChunkReader {
         }
     }
 
+    /** Runs {@link #read} in another thread. Until it is awaited, nobody may use this reader or the source's connection. */
+    FutureTask<@Nullable Chunk> readInBackground(SourceTable table, ColumnChoice choice) {
+        FutureTask<@Nullable Chunk> task = new FutureTask<>(() -> read(table, choice));
+        Thread thread = new Thread(task, "blockdb-follow-chunk");
+        thread.setDaemon(true);
+        thread.start();
+        return task;
+    }
+
+    static @Nullable Chunk await(FutureTask<@Nullable Chunk> task) throws IOException, SQLException {
+        try {
+            return task.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new Cancellation.CancelledException();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof SQLException failure) {
+                throw failure;
+            } else if (e.getCause() instanceof IOException failure) {
+                throw failure;
+            }
+            throw new IllegalStateException(e.getCause());
+        }
+    }
+
     /** A migration can break the query in many ways, such as by a key that no longer takes the last value. */
     private boolean hasChanged(SourceTable table, SQLException failure) throws IOException, SQLException {
         if (SqlSession.isTransient(failure)) {
@@ -156,6 +186,7 @@ final class ChunkReader {
         return """
                 BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; %1$s
                 SET LOCAL lock_timeout = %2$s; SET LOCAL statement_timeout = %3$s; SET LOCAL search_path = %4$s, pg_temp;
+                SET LOCAL work_mem = '16MB';
                 LOCK %5$s IN ACCESS SHARE MODE; SELECT 1 / (%6$s::regclass::oid = %7$s::oid)::int;
                 DECLARE chunk SCROLL CURSOR WITH HOLD FOR SELECT %8$s, total FROM (
                     SELECT %9$s, %10$s AS size, pg_catalog.sum(%10$s) OVER (ORDER BY %11$s ROWS UNBOUNDED PRECEDING) AS total

@@ -189,6 +189,10 @@ final class SourceTransaction {
         if (row == null && judge.mayBeErased(from)) {
             makeRoom(to.weight());
             effect.notes().add(Notes.Kind.WITHHELD, to);
+            if (judge.isFresh(to)) {
+                // The row has moved to a key that the comparison would skip.
+                watcher.doubt(to.table(), Doubt.Cause.UNCERTAIN);
+            }
             return;
         }
         boolean lacksValues = change.after().contains(Cell.UNCHANGED);

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,12 +158,20 @@ final class TableRepair {
         if (phase == Phase.SURVEY && !survey()) {
             return Step.WORKED;
         }
-        if (chunk != null) {
-            apply(chunk);
-            reader.pass(chunk);
-            phase = chunk.last() ? Phase.SWEEP : Phase.CHUNKS;
-            chunk = null;
+        ChunkReader.Chunk ready = chunk;
+        chunk = null;
+        if (ready != null && !ready.last()) {
+            // PostgreSQL reads the next chunk while BlockDB takes this one. Writing does not use the source's connection.
+            reader.pass(ready);
+            FutureTask<ChunkReader.@Nullable Chunk> next = reader.readInBackground(table, state().choice());
+            apply(ready);
+            writePending();
+            Step step = accept(ChunkReader.await(next), table);
             progress.showComparing(source, name, compared, table.estimate());
+            return step;
+        } else if (ready != null) {
+            apply(ready);
+            phase = Phase.SWEEP;
         }
         if (phase == Phase.SWEEP && sweep()) {
             if (probe == null && freshness.disturbances() == disturbancesAtPass) {
@@ -173,10 +182,15 @@ final class TableRepair {
             probe = null;
             beginPass();
         }
+        writePending();
+        return phase == Phase.CHUNKS ? accept(reader.read(table, state().choice()), table) : Step.WORKED;
+    }
+
+    /** No row may wait beyond its step, because the stream may change it then. */
+    private void writePending() throws IOException {
         if (!rows.isEmpty() || !notes.keys().isEmpty()) {
             write(writer.state(), false);
         }
-        return phase == Phase.CHUNKS ? readChunk(table) : Step.WORKED;
     }
 
     private void requireComparable(SourceTable table) throws HaltException {
@@ -243,9 +257,9 @@ final class TableRepair {
         compared = 0;
     }
 
-    private Step readChunk(SourceTable table) throws IOException, SQLException {
+    /** Keeps a chunk that this step has read, unless the table was migrated meanwhile. */
+    private Step accept(ChunkReader.@Nullable Chunk read, SourceTable table) throws IOException, SQLException {
         disturbancesAtChunk = freshness.disturbances();
-        ChunkReader.Chunk read = reader.read(table, state().choice());
         watcher.read(List.of(name));
         chunk = isCurrent() && state().stamp().equals(table.stamp()) ? read : null;
         return chunk == null ? Step.BLOCKED : Step.WORKED;

@@ -199,8 +199,8 @@ class FollowIT {
             int first = transact(sql, random, false);
             awaitWhileFollowing(() -> has("outbox", first)
                     && !FollowFixture.records(client, "postgres_position")
-                            .get("source")
-                            .matches(".*\"status\":\"(?!followed).*"));
+                            .get("position")
+                            .contains("doubts"));
             Process running = follower;
             follow("--check");
             int count = first;
@@ -264,8 +264,9 @@ class FollowIT {
         query("ALTER TABLE t ADD n int DEFAULT 7");
         awaitWhileFollowing(() -> said().contains("repaired 1 row"));
         query("ALTER TABLE t DROP CONSTRAINT t_pkey");
-        assertEquals(2, follower.waitFor());
-        FollowFixture.has("ADD PRIMARY KEY", said());
+        awaitWhileFollowing(() -> said().contains("ADD PRIMARY KEY"));
+        query("ALTER TABLE t ADD PRIMARY KEY (n)");
+        awaitWhileFollowing(() -> has("t", 7) && !has("t", 1));
     }
 
     @Test

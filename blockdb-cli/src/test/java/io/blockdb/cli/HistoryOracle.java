@@ -50,7 +50,7 @@ final class HistoryOracle {
             CREATE TABLE oracle (n bigserial, tbl text, usr text, old jsonb, new jsonb);
             CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
                 INSERT INTO oracle (tbl, usr, old, new)
-                VALUES (TG_ARGV[0], nullif(current_setting('app.usr', true), ''), 
+                VALUES (TG_ARGV[0], nullif(current_setting('app.usr', true), ''),
                     to_jsonb(OLD) - 'secret', to_jsonb(NEW) - 'secret');
                 RETURN NULL;
             END$$""";

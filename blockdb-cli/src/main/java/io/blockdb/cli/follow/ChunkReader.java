@@ -1,7 +1,5 @@
 package io.blockdb.cli.follow;
 
-import static io.blockdb.testing.Await.await;
-
 import io.blockdb.cli.follow.columns.ColumnChoice;
 import io.blockdb.cli.follow.columns.ColumnFilter;
 import io.blockdb.cli.follow.columns.HashSecret;

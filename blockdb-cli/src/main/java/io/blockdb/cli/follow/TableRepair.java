@@ -161,7 +161,8 @@ final class TableRepair {
         ChunkReader.Chunk ready = chunk;
         chunk = null;
         if (ready != null && !ready.last()) {
-            // PostgreSQL reads the next chunk while BlockDB takes this one. Writing does not use the source's connection.
+            // PostgreSQL reads the next chunk while BlockDB takes this one. Writing does not use the source's
+            // connection.
             reader.pass(ready);
             FutureTask<ChunkReader.@Nullable Chunk> next = reader.readInBackground(table, state().choice());
             apply(ready);

@@ -25,15 +25,18 @@ class FollowConnectionTest extends FollowFixture {
         return new Cable(new InetSocketAddress(InetAddress.getLoopbackAddress(), from), to);
     }
 
-    /** The proxy keeps the old sessions open, so they also hold the follower's lock and its slot. */
+    /** The cut cable keeps the old sessions open, so they still hold the follower's lock and its slot. */
     @Test
     void silentConnectionsAreReplaced() throws Exception {
         int port = Ports.reserve();
         String url = postgres.url().replace(":" + postgres.port(), ":" + port) + "?socketTimeout=2";
-        try (Cable cable = cable(port, postgres.port());
+        int inner = Ports.reserve();
+        try (Cable old = cable(inner, postgres.port());
+                Cable balancer = cable(port, inner);
                 RunningCommand follower = new RunningCommand(cli, "follow " + url + " -t t")) {
             follower.awaitMessage(UP_TO_DATE);
-            cable.strand();
+            balancer.leadTo(postgres.port());
+            old.cut();
             query("INSERT INTO t VALUES (4, 'd')");
             follower.await("the new row", () -> records(client, "public.t").containsKey("4"));
             has("has been silent for 2 s", follower.said());

@@ -73,6 +73,19 @@ class FollowReadingTest extends FollowFixture {
     }
 
     @Test
+    void aMigrationIsShownApartOrAsAMark() throws Exception {
+        query("CREATE TABLE u (LIKE t INCLUDING ALL); INSERT INTO u TABLE t; ALTER TABLE u REPLICA IDENTITY FULL");
+        sync("t", "u");
+        query("ALTER TABLE t ALTER v TYPE text USING upper(v); ALTER TABLE u ALTER v TYPE text USING upper(v)");
+        String marked = commit("bob", "UPDATE t SET v = v || '!' WHERE id = 1");
+        String apart = commit("bob", "UPDATE u SET v = v || '!' WHERE id = 1");
+        sync("t", "u");
+        has("mark: may include a migration\n", show(marked));
+        has("@@ changed public.u 1\n-v: \"a\"\n+v: \"A\"\n\ntransaction " + apart + ", part 2, by bob\n", show(apart));
+        has("part 1, the rows as a migration left them\n", show(apart));
+    }
+
+    @Test
     void thePartsOfATransactionAreShownInOrder() throws Exception {
         sync("t");
         String xid = commit("ann", "INSERT INTO t VALUES (4, 'brief'); DELETE FROM t WHERE id = 4");
@@ -120,6 +133,11 @@ class FollowReadingTest extends FollowFixture {
         }
         assertFalse(get(times.get(1)).done().contains("at "), "plain --at has the time of arrival");
         says(0, "at 1.4", cli.run("scan", "-t", "public.t", "--at", "source:postgres:" + times.get(1)));
+        for (String command : List.of("export", "history 1", "scan")) {
+            CliHarness.Result read = cli.run((command + " --table public.t --at source:" + times.get(1)).split(" "));
+            says(0, "at 1.4", read);
+            assertFalse(read.out().contains("at 2."), read.out());
+        }
         String diff = cli.run(
                         "diff", "-t", "public.t", "--from", "source:" + times.get(1), "--to", "source:" + times.get(2))
                 .done();

@@ -52,7 +52,7 @@ public final class TransactionReport {
             String kind = fields.text("kind");
             out.line(style.strong(Text.printable("transaction " + xid + (whole ? "" : ", part " + fields.number("part"))
                     + ", committed " + fields.text("committed")
-                    + (kind.equals("migration") ? ": the rows as a migration had left them" : "")
+                    + (kind.equals("migration") ? ", the rows as a migration left them" : "")
                     + (part.author().id().isEmpty() ? "" : ", by " + part.describeAuthor()))));
             for (String name : List.of("context", "mark", "cause", "notes")) {
                 byte[] object = JsonTree.extract(part.json(), name);

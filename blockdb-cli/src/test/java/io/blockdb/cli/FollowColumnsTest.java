@@ -80,6 +80,38 @@ class FollowColumnsTest extends FollowFixture {
         assertLedger("HIDDEN", false);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"--exclude users.nr", "--columns users.id,nick,mail"})
+    void aRebuiltTableWaitsIfAnExcludedColumnMayHaveAnotherName(String cure) throws Exception {
+        String options = "-t users --exclude users.password";
+        once(options);
+        query("""
+                ALTER TABLE users RENAME password TO nr; CREATE TABLE x (LIKE users INCLUDING ALL);
+                INSERT INTO x TABLE users; DROP TABLE users; ALTER TABLE x RENAME TO users""");
+
+        says(0, "may have them under other names", follow("--once " + options));
+        says(1, "Waiting: public.users: it replaces a table whose columns [password]", follow("--status"));
+        query("UPDATE users SET nick = 'VISIBLE'");
+        once(options + " " + cure);
+
+        assertLedger("VISIBLE", true);
+        assertLedger("HIDDEN", false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"pay", "pay1"})
+    void aDetachedPartitionWaitsAfterARename(String renamed) throws Exception {
+        query("""
+                DROP TABLE users; CREATE TABLE pay (id int PRIMARY KEY, salary text) PARTITION BY LIST (id);
+                CREATE TABLE pay1 PARTITION OF pay DEFAULT; INSERT INTO pay VALUES (1, 'HIDDEN')""");
+        once("--schema public --exclude pay.salary");
+        query("ALTER TABLE pay DETACH PARTITION pay1; ALTER TABLE " + renamed + " RENAME salary TO gross");
+
+        says(0, "public.pay1 looks like a copy of public.pay", follow("--once"));
+
+        assertLedger("HIDDEN", false);
+    }
+
     @Test
     void aListLeavesOutFutureColumnsUntilItNamesThem() throws Exception {
         once("-t users --columns public.users.id,nick");

@@ -46,7 +46,7 @@ class FollowSchemaTest extends FollowFixture {
         query("CREATE TABLE backup (LIKE t INCLUDING ALL); INSERT INTO backup TABLE t");
         says(
                 0,
-                "public.backup has columns that are left out of public.t",
+                "public.backup looks like a copy of public.t, whose columns [v] are left out",
                 follow("--once --schema public --exclude t.v"));
         assertEquals("t", published());
         says(0, "Stopped following [public.backup]", follow("--remove -t backup"));
@@ -66,6 +66,16 @@ class FollowSchemaTest extends FollowFixture {
         says(0, "the columns [secret] of public.t", follow("--once"));
         says(0, "Recorded", follow("--once --exclude t.secret"));
         assertEquals(Map.of("1", "{\"id\":1}"), records(client, "public.t"));
+    }
+
+    @Test
+    void aViewUnderAFormerNameDoesNotWait() throws Exception {
+        sync("t");
+        query("ALTER TABLE t RENAME TO u; CREATE VIEW t AS TABLE u; DELETE FROM u");
+        Path file = temp.resolve("follow.prom");
+        says(0, "Recorded", follow("--once -t t --metrics-file " + file));
+        has("waiting_tables{follower=\"postgres\"} 0", Files.readString(file));
+        assertEquals(Map.of(), records(client, "public.t"));
     }
 
     @Test

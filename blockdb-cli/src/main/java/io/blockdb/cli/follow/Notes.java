@@ -11,7 +11,7 @@ final class Notes {
     enum Kind {
         WITHHELD("the row's value was erased, so its changes are not written"),
         HASHED("the row has over 4 MB, so hashes replace its largest columns"),
-        INCOMPLETE("the log lacks a long value, which a comparison will add"),
+        INCOMPLETE("a value is long or may be an excluded one, so it stays unknown until a comparison reads the row"),
         DOUBTFUL("the row before a change is unknown, so the change is marked."
                 + " REPLICA IDENTITY FULL on the table and its partitions avoids nearly all marks"),
         UPDATED_EVENT("an event was updated, and the ledger keeps its first value"),

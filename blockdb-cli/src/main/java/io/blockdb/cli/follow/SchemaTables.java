@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,7 @@ record SchemaTables(Source source) {
     /**
      * The tables that are not followed.
      *
-     * @param waiting for each one that {@code --schema} asks for, what it waits for
+     * @param waiting for each one that {@code --schema} asks for, or that replaces a followed one, what it waits for
      * @param others the names of the rest
      */
     record Unfollowed(List<String> waiting, List<String> others) {
@@ -93,6 +94,26 @@ record SchemaTables(Source source) {
         return found;
     }
 
+    /** Those of some relations that are views. */
+    List<Long> viewsAmong(Set<Long> oids) throws SQLException {
+        if (oids.isEmpty()) {
+            return List.of();
+        }
+        String list = oids.stream().map(String::valueOf).collect(Collectors.joining(", "));
+        return source
+                .sql()
+                .run("SELECT oid FROM pg_class WHERE relkind IN ('v', 'm') AND oid IN (" + list + ")")
+                .stream()
+                .map(row -> Long.valueOf(row.get(0)))
+                .toList();
+    }
+
+    /** The followed or dropped tables that have had a name. */
+    static List<TableName> predecessors(FollowState state, String name) {
+        return state.select(table ->
+                table.status() != TableState.Status.REMOVED && table.names().contains(name));
+    }
+
     /** Those that the follower's schemas ask for. */
     static List<Found> wanted(FollowState state, List<Found> found) {
         return found.stream()
@@ -136,23 +157,65 @@ record SchemaTables(Source source) {
         List<TableName> originals = choice.isAll() ? state.select(other -> isCopyOf(other, stamp)) : List.of();
         return originals.isEmpty()
                 ? null
-                : FollowException.refusal(name + " has columns that are left out of " + originals.get(0), cure);
+                : FollowException.refusal(
+                        name + " looks like a copy of " + originals.get(0) + ", whose columns "
+                                + hidden(
+                                        state.table(originals.get(0)).choice(),
+                                        state.table(originals.get(0)).stamp()) + " are left out",
+                        cure);
     }
 
     /**
-     * Whether a table has a hidden column of another, and most of its columns. A backup, a detached partition and a table that
-     * is about to replace the other look like that. One shared name alone would hold up too many tables.
+     * Why a table may not take over the name and the choice of another; null if it may. Only names carry an exclusion over. So a
+     * column that was renamed just before its table was rebuilt would come back unnoticed. A list of columns has no such risk.
+     */
+    static @Nullable FollowException objectionToSuccessor(TableState former, SourceTable table) {
+        List<String> before = hidden(former.choice(), former.stamp());
+        List<String> now = hidden(former.choice().forSuccessor(), table.stamp());
+        if (!former.choice().listed().names().isEmpty() || now.size() >= before.size()) {
+            return null;
+        }
+        return FollowException.refusal(
+                "it replaces a table whose columns "
+                        + before.stream().filter(name -> !now.contains(name)).toList()
+                        + " are left out, and may have them under other names",
+                "Start the follower with --exclude for their new names. If they are gone, start it with --columns");
+    }
+
+    /** The columns that a choice leaves out. Those of the key are not among them, because they are hashed under any name. */
+    private static List<String> hidden(ColumnChoice choice, Stamp stamp) {
+        return stamp.numberedColumns().stream()
+                .filter(column -> choice.hides(column) && !stamp.key().contains(column.name()))
+                .map(SourceColumn::name)
+                .toList();
+    }
+
+    /**
+     * Whether a table has most columns of another, and a hidden one among them. A backup, a detached partition and a table that
+     * is about to replace the other look like that. One shared name alone would hold up too many tables. The hidden column may
+     * have been renamed in either table, so a former name counts too, and so does the same order of types.
      */
     private static boolean isCopyOf(TableState other, Stamp stamp) {
-        if (other.choice().isAll()) {
+        ColumnChoice choice = other.choice();
+        if (choice.isAll()) {
             return false;
         }
         Set<String> names = columnNames(stamp);
-        List<SourceColumn> shared = other.stamp().numberedColumns().stream()
-                .filter(column -> names.contains(column.name()))
-                .toList();
-        return 2 * shared.size() > other.stamp().columns().size()
-                && shared.stream().anyMatch(other.choice()::hides);
+        List<SourceColumn> columns = other.stamp().numberedColumns();
+        long lacking = columns.stream()
+                .filter(column -> !names.contains(column.name()) && !choice.hides(column))
+                .count();
+        long sharedHidden = names.stream()
+                .filter(name -> choice.excluded().names().contains(name)
+                        || columns.stream().anyMatch(column -> column.name().equals(name) && choice.hides(column)))
+                .count();
+        long shown = columns.stream().filter(column -> !choice.hides(column)).count();
+        return (sharedHidden > 0 && 2 * (shown - lacking + sharedHidden) > columns.size())
+                || (lacking == 0 && shown < columns.size() && types(stamp).equals(types(other.stamp())));
+    }
+
+    private static List<Long> types(Stamp stamp) {
+        return stamp.columns().stream().map(Stamp.Column::type).toList();
     }
 
     private static Set<String> columnNames(Stamp stamp) {
@@ -162,7 +225,13 @@ record SchemaTables(Source source) {
     /** For a report. It changes nothing. */
     Unfollowed survey(FollowState state) throws IOException, SQLException {
         List<Found> found = find(state);
-        List<Found> wanted = wanted(state, found);
+        List<Found> wanted = Stream.concat(
+                        wanted(state, found).stream(),
+                        found.stream()
+                                .filter(table -> !table.removed()
+                                        && !predecessors(state, table.name()).isEmpty()))
+                .distinct()
+                .toList();
         Map<Long, SourceTable> tables = describe(wanted);
         List<String> waiting = new ArrayList<>();
         for (Found each : wanted) {
@@ -183,9 +252,15 @@ record SchemaTables(Source source) {
                 .findFirst()
                 .map(name -> state.table(name).choice().forSuccessor())
                 .orElse(ColumnChoice.ALL);
-        FollowException objection = objection(state, table, inherited);
+        FollowException objection = table.problem();
+        for (TableName former : predecessors(state, table.name())) {
+            objection = objection != null ? objection : objectionToSuccessor(state.table(former), table);
+        }
+        if (objection == null && state.schemas().contains(found.schema())) {
+            objection = objection(state, table, inherited);
+        }
         if (objection != null) {
-            return objection.withStatements();
+            return objection.withStatements() + " (to leave the table out, run --remove --table " + table.name() + ")";
         }
         return found.owned() || table.membership() != 0
                 ? "it is new. A running follower adds it within ten seconds, or says why it cannot"

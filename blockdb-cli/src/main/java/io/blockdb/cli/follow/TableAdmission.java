@@ -201,9 +201,7 @@ final class TableAdmission {
     }
 
     private static boolean isSuccessor(FollowState state, String name) {
-        return !state.select(table -> table.status() != TableState.Status.REMOVED
-                        && table.names().contains(name))
-                .isEmpty();
+        return !SchemaTables.predecessors(state, name).isEmpty();
     }
 
     /** The followed or dropped table that a name means: the one that has it now, or else one that had it. */
@@ -305,6 +303,8 @@ final class TableAdmission {
         Set<Long> successors = new TreeSet<>(
                 vacated.isEmpty() ? List.of() : catalog.resolve(vacated).values());
         successors.removeIf(oid -> watcher.nameOf(oid) != null || wasRemoved(start, oid));
+        // A view under the former name is the usual way to rename a table while the application runs.
+        successors.removeAll(schemas.viewsAmong(successors));
         Set<Long> oids = new TreeSet<>(successors);
         if (!start.schemas().isEmpty()) {
             SchemaTables.wanted(start, schemas.find(start)).stream()
@@ -363,10 +363,7 @@ final class TableAdmission {
 
     private boolean admitSuccessor(SourceTable table) throws IOException, SQLException {
         FollowState state = writer.state();
-        TableName predecessor = state
-                .select(each -> each.status() != TableState.Status.REMOVED
-                        && each.names().contains(table.name()))
-                .stream()
+        TableName predecessor = SchemaTables.predecessors(state, table.name()).stream()
                 .min(Comparator.comparing((TableName name) -> state.table(name).status() != TableState.Status.DROPPED)
                         .thenComparing(name -> state.table(name).names().indexOf(table.name())))
                 .orElse(null);
@@ -380,7 +377,10 @@ final class TableAdmission {
                 state.schemas().stream().anyMatch(schema -> table.name().startsWith(schema + "."))
                         && selection.named().keySet().stream()
                                 .noneMatch(name -> name.toString().equals(table.name()));
-        FollowException objection = bySchema ? SchemaTables.objection(state, table, inherited(former, table)) : null;
+        FollowException objection = SchemaTables.objectionToSuccessor(former, table);
+        if (objection == null && bySchema) {
+            objection = SchemaTables.objection(state, table, inherited(former, table));
+        }
         if (objection != null) {
             throw objection;
         }
@@ -472,7 +472,8 @@ final class TableAdmission {
             progress.warn("the records of " + table.name() + " lack the generated columns " + table.omitted()
                     + ", which PostgreSQL's log leaves out");
         }
-        progress.note(table.name() + " has the key " + stamp.key() + ". Keys can never be erased");
+        progress.note(table.name() + " has the key " + stamp.key()
+                + (choice.hashesKeys() ? ". The ledger gets only its hash" : ". Keys can never be erased"));
         List<String> secrets = table.suspiciousColumns(choice);
         if (!secrets.isEmpty()) {
             progress.warn("the columns " + secrets + " of " + table.name()

@@ -58,6 +58,7 @@ class FollowMigrationTest extends FollowFixture {
         has("\"doubtful\":{\"public.t\":[\"1\"]}", recorded("commit"));
         says(0, "T-1 " + MARK, cli.run("diff", "-t", "public.t", "--author", "/bob#T-1"));
         says(0, "T-1 " + MARK, cli.run("history", "1", "-t", "public.t"));
+        says(0, "T-1 " + MARK, cli.run("log", "--author", "/bob#T-1", "-o", "table"));
         Path receipt = Files.writeString(
                 temp.resolve("receipt.json"),
                 cli.run("receipt", "1", "-t", "public.t").out());

@@ -36,17 +36,17 @@ record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission,
             }
         }
         FollowState state = takeOver(source, writer, progress, rebind(position.state(), identity));
-        boolean anew = repair || position.lsn() == 0;
+        boolean restarting = repair || position.lsn() == 0;
         Set<String> gaps = new LinkedHashSet<>(lost == null ? List.of() : List.of(lost));
-        if (anew && position.lsn() != 0 && lost == null) {
+        if (restarting && position.lsn() != 0 && lost == null) {
             SourceCatalog.Reading reading = new SourceCatalog(source).read(state, state.followed());
             gaps.addAll(StampWatcher.findGaps(state, state.followed(), reading).values());
         }
-        if (anew) {
+        if (restarting) {
             state = republish(state, gaps.isEmpty() ? Doubt.Cause.REPAIR : Doubt.Cause.GAP, position);
         }
         state = admission.admitNamed(state).with(identity);
-        if (anew) {
+        if (restarting) {
             state = state.with(new SourceCatalog(source).read(List.of()).publication());
         }
         if (gaps.isEmpty()) {

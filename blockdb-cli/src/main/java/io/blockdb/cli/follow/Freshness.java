@@ -70,11 +70,11 @@ final class Freshness {
     /**
      * Says that a record got unknown values.
      *
-     * @param anew false if the row has kept its key, and its values were unknown before too
+     * @param isNew false if the row has kept its key, and its values were unknown before too
      */
-    void wroteIncomplete(boolean anew) {
+    void wroteIncomplete(boolean isNew) {
         incomplete |= isPastCut();
-        disturbances += anew ? 1 : 0;
+        disturbances += isNew ? 1 : 0;
     }
 
     /** Whether some fresh records may have unknown values. */

@@ -229,12 +229,12 @@ final class SourceTransaction {
     }
 
     /** Only a comparison completes a record. {@link Freshness#wroteIncomplete} explains the last parameter. */
-    private void doubtIfIncomplete(TableName table, RowFormat.Value value, boolean anew) throws IOException {
+    private void doubtIfIncomplete(TableName table, RowFormat.Value value, boolean isNew) throws IOException {
         if (value.incomplete()) {
             if (watcher.freshness(table) == null) {
                 watcher.doubt(table, Doubt.Cause.UNCERTAIN);
             }
-            Objects.requireNonNull(watcher.freshness(table)).wroteIncomplete(anew);
+            Objects.requireNonNull(watcher.freshness(table)).wroteIncomplete(isNew);
         }
     }
 

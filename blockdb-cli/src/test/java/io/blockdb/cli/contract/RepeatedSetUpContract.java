@@ -1,27 +1,33 @@
 package io.blockdb.cli.contract;
 
 import static io.blockdb.db.RetentionRule.period;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.Hold;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableCreation;
+import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
 import io.blockdb.service.TableDefinitions;
 import io.blockdb.service.Task;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** What every {@link Store} does with the calls that a program repeats at each start. */
 public abstract class RepeatedSetUpContract {
@@ -124,5 +130,60 @@ public abstract class RepeatedSetUpContract {
         assertTable(table, "off", "off", false, "");
         store().define(new Operation.ReleaseHold("repeated", ""), "");
         store().define(new Operation.DeleteIndex(table, "by-n"), "");
+    }
+
+    static void assertFails(ErrorCode code, Executable call) {
+        Exception failure = assertThrows(Exception.class, call);
+        assertEquals(code, ErrorCode.of(failure), failure::toString);
+    }
+
+    @Test
+    void retentionRulesAndHoldsAreDefinedWholeOrNotAtAll() throws IOException {
+        TableName name = TableName.of("defined");
+        Duration year = RetentionRule.period("1y");
+        List<Operation> create = TableDefinitions.create(
+                new Operation.CreateTable(name, TablePolicy.VERSIONED, false), year, null, true);
+        assertFalse(store().define(create, "").existing());
+        assertTrue(store().define(create, "").existing());
+        assertFails(
+                ErrorCode.CONFLICT,
+                () -> store().define(TableDefinitions.alter(name, true, Duration.ofDays(1), null, null, null), ""));
+        assertFails(
+                ErrorCode.CONFLICT,
+                () -> store().define(TableDefinitions.alter(name, null, null, year, null, null), ""));
+        assertFalse(store().define(TableDefinitions.alter(name, true, year, null, true, null), "")
+                .existing());
+        assertFalse(store().define(TableDefinitions.alter(name, true, null, year, null, null), "")
+                .existing());
+        assertEquals(
+                List.of(new Moment.Table(
+                        new TableInfo(name, TablePolicy.VERSIONED, true, true),
+                        null,
+                        new RetentionRule(year, year),
+                        true)),
+                Task.await(store().read(ReadPoint.NOW)).tables(false).stream()
+                        .filter(table -> table.info().name().equals(name))
+                        .toList());
+        // Otherwise a root would be written in the background, during another test.
+        assertFalse(store().define(TableDefinitions.alter(name, null, null, null, false, null), "")
+                .existing());
+
+        byte[] prefix = {(byte) 0xff};
+        long placed = store().define(new Operation.PlaceHold("case", name, prefix, "order"), "")
+                .sequence();
+        Hold hold = Task.await(store().read(ReadPoint.NOW)).holds().get(0);
+        assertEquals(
+                List.of("case", name, "order", placed),
+                List.of(hold.name(), hold.table(), hold.reason(), hold.sequence()));
+        assertArrayEquals(prefix, hold.prefix());
+        assertFails(
+                ErrorCode.CONFLICT, () -> store().define(new Operation.PlaceHold("case", name, prefix, "other"), ""));
+        assertFails(
+                ErrorCode.NOT_FOUND,
+                () -> store().define(new Operation.PlaceHold("b", TableName.of("none"), prefix, "order"), ""));
+        assertFalse(
+                store().define(new Operation.ReleaseHold("case", "closed"), "").existing());
+        assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.ReleaseHold("case", ""), ""));
+        assertEquals(List.of(), Task.await(store().read(ReadPoint.NOW)).holds());
     }
 }

@@ -1,7 +1,6 @@
 package io.blockdb.cli.contract;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -18,15 +17,12 @@ import io.blockdb.db.DiffTotals;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.FieldChange;
 import io.blockdb.db.Hits;
-import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.RefusedException;
-import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
-import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.WriteBatch;
@@ -45,7 +41,6 @@ import io.blockdb.service.ScanCursor;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
 import io.blockdb.service.StoreScan;
-import io.blockdb.service.TableDefinitions;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
@@ -62,7 +57,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.function.Executable;
 
 /** What every {@link Store} does. Each implementation has a test that extends this class. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -186,11 +180,6 @@ public abstract class StoreContract extends OldQueueContract {
             }
             return keys;
         }
-    }
-
-    private static void assertFails(ErrorCode code, Executable call) {
-        Exception failure = assertThrows(Exception.class, call);
-        assertEquals(code, ErrorCode.of(failure), failure::toString);
     }
 
     @Test
@@ -500,56 +489,6 @@ public abstract class StoreContract extends OldQueueContract {
                 KEYS + 1,
                 keys(transaction.scan(table, KeyRange.all(), EntryDetail.VALUE)).size());
         assertNull(Task.await(transaction.commit(List.of(), Runnable::run)));
-    }
-
-    @Test
-    void retentionRulesAndHoldsAreDefinedWholeOrNotAtAll() throws IOException {
-        TableName name = TableName.of("t" + tables++);
-        Duration year = RetentionRule.period("1y");
-        List<Operation> create = TableDefinitions.create(
-                new Operation.CreateTable(name, TablePolicy.VERSIONED, false), year, null, true);
-        assertFalse(store().define(create, "").existing());
-        assertTrue(store().define(create, "").existing());
-        assertFails(
-                ErrorCode.CONFLICT,
-                () -> store().define(TableDefinitions.alter(name, true, Duration.ofDays(1), null, null, null), ""));
-        assertFails(
-                ErrorCode.CONFLICT,
-                () -> store().define(TableDefinitions.alter(name, null, null, year, null, null), ""));
-        assertFalse(store().define(TableDefinitions.alter(name, true, year, null, true, null), "")
-                .existing());
-        assertFalse(store().define(TableDefinitions.alter(name, true, null, year, null, null), "")
-                .existing());
-        assertEquals(
-                List.of(new Moment.Table(
-                        new TableInfo(name, TablePolicy.VERSIONED, true, true),
-                        null,
-                        new RetentionRule(year, year),
-                        true)),
-                read(ReadPoint.NOW).tables(false).stream()
-                        .filter(table -> table.info().name().equals(name))
-                        .toList());
-        // Otherwise a root would be written in the background, during another test.
-        assertFalse(store().define(TableDefinitions.alter(name, null, null, null, false, null), "")
-                .existing());
-
-        byte[] prefix = {(byte) 0xff};
-        long placed = store().define(new Operation.PlaceHold("case", name, prefix, "order"), "")
-                .sequence();
-        Hold hold = read(ReadPoint.NOW).holds().get(0);
-        assertEquals(
-                List.of("case", name, "order", placed),
-                List.of(hold.name(), hold.table(), hold.reason(), hold.sequence()));
-        assertArrayEquals(prefix, hold.prefix());
-        assertFails(
-                ErrorCode.CONFLICT, () -> store().define(new Operation.PlaceHold("case", name, prefix, "other"), ""));
-        assertFails(
-                ErrorCode.NOT_FOUND,
-                () -> store().define(new Operation.PlaceHold("b", TableName.of("none"), prefix, "order"), ""));
-        assertFalse(
-                store().define(new Operation.ReleaseHold("case", "closed"), "").existing());
-        assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.ReleaseHold("case", ""), ""));
-        assertEquals(List.of(), read(ReadPoint.NOW).holds());
     }
 
     @Test

@@ -352,7 +352,7 @@ public final class MemberKeys {
                         .shard()
                         .write("", List.of(new Operation.RetireKey(key.key(), key.node())), List.of(), null);
                 LOG.info(
-                        "key {} is retired, because {} is no member. A key list ends it only if it is made anew",
+                        "key {} is retired, because {} is no member. Hand out a new key list, which ends it",
                         key.key().keyId(),
                         key.node());
             }

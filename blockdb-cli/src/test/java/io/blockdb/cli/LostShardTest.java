@@ -89,7 +89,7 @@ final class LostShardTest {
                     recipe,
                     keysSaved ? "key load FOLDER" : "key rotate --lost",
                     Map.of("DIR", site.path("c"), "FOLDER", site.path("saved-keys"), "URL", url));
-            String trusted = site.save("new.vkey", site.follow(recipe, "URL key", Map.of("URL", url)));
+            String trusted = site.save("new.vkey", site.follow(recipe, "URL key list", Map.of("URL", url)));
 
             site.run("check", oldReceipt, "--key", trusted);
             write(site, keys("new", KEYS));

@@ -139,7 +139,7 @@ public abstract class RepeatedSetUpContract {
 
     @Test
     void retentionRulesAndHoldsAreDefinedWholeOrNotAtAll() throws IOException {
-        TableName name = TableName.of("defined");
+        TableName name = TableName.of("retained");
         Duration year = RetentionRule.period("1y");
         List<Operation> create = TableDefinitions.create(
                 new Operation.CreateTable(name, TablePolicy.VERSIONED, false), year, null, true);

@@ -29,7 +29,7 @@ record KeyListCheck(LedgerRoots roots) implements RetiredKeyPolicy {
             } catch (UncheckedIOException e) {
                 throw new IOException(
                         "no damage was found, but a retired key has signed " + claim.source() + ", and "
-                                + e.getCause().getMessage(),
+                                + e.getMessage(),
                         e);
             }
         }
@@ -53,7 +53,7 @@ record KeyListCheck(LedgerRoots roots) implements RetiredKeyPolicy {
                     checkpoint, roots.consistency(checkpoint.origin().ledgerId(), checkpoint.treeSize(), end.size()));
             return true;
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            throw new UncheckedIOException(e.getMessage(), e);
         }
     }
 

@@ -79,6 +79,10 @@
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+    </dependency>
     <!-- The compiler warns without the annotations of pgjdbc. -->
     <dependency>
       <groupId>org.checkerframework</groupId>

@@ -87,7 +87,7 @@ install_debian() {
 
 # Installs the programs of the enum Program in tools/testing, and the linters.
 install_programs() {
-    install_debian chromium:chromium curl:curl dpkg-deb:dpkg node:nodejs npm:npm \
+    install_debian chromium:chromium curl:curl dpkg-deb:dpkg /usr/sbin/nginx:nginx node:nodejs npm:npm \
         openssl:openssl promtool:prometheus python3:python3 redis-server:redis-server script:bsdutils \
         /usr/bin/go:golang-go /usr/share/gocode/src/golang.org/x/mod/go.mod:golang-golang-x-mod-dev \
         pkcs11-tool:opensc softhsm2-util:softhsm2 /usr/share/doc/postgresql/copyright:postgresql \

@@ -26,6 +26,8 @@ public enum Program {
     /** Debian 12 lacks it. conda-forge has it. */
     GRPCURL("", List.of("grpcurl"), "-version"),
     LINTIAN("lintian", List.of("lintian"), "--version"),
+    /** Debian has it on the PATH of root only. */
+    NGINX("nginx", List.of("nginx", "/usr/sbin/nginx"), "-v"),
     /** Old versions cannot check Ed25519 signatures as a browser does. */
     NODE("nodejs", List.of("node"), "-e", "require('crypto').webcrypto.subtle.generateKey('Ed25519', false, ['sign'])"),
     /** Version 3 is the first that has this list, and the first that checks Ed25519 signatures of files. */

@@ -33,9 +33,9 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "The server listens on 127.0.0.1 only. Its data is deleted at the end, unless -d names a new",
-            "directory for it. With --url no server is started: the tables customers, invoices and payments and",
-            "five principals are added to that server, and stay in its ledger for ever. BLOCKDB_URL and",
-            "BLOCKDB_DATA_DIR are ignored.",
+            "directory for it. With --url no server is started: the tables customers, invoices, payments and",
+            "expenses and five principals are added to that server, and stay in its ledger for ever. BLOCKDB_URL",
+            "and BLOCKDB_DATA_DIR are ignored.",
             "",
             "Examples:",
             "  blockdb-cli demo",

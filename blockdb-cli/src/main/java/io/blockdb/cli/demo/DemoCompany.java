@@ -1,11 +1,16 @@
 package io.blockdb.cli.demo;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.math.BigDecimal;
 import java.time.LocalDate;
 import java.time.YearMonth;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The customers and sales of an invented print shop. They are the same in each run. */
 final class DemoCompany {
@@ -36,6 +41,9 @@ final class DemoCompany {
 
     private static final List<String> GOODS =
             List.of("Catalogues", "Posters", "Labels", "Packaging", "Letterheads", "Brochures", "Shop signs");
+
+    private static final List<String> EMPLOYEES = List.of("ann", "ben", "jonas", "maria", "tom");
+    private static final List<String> COSTS = List.of("Dinner", "Train", "Hotel", "Taxi", "Samples", "Parking");
 
     record Customer(String id, String name, String city, String country, int termsDays) {
         String json() {
@@ -75,7 +83,47 @@ final class DemoCompany {
         }
     }
 
+    /** What an employee has spent on a trip. Its key is a UUID, which tells nothing about its date. */
+    record ExpenseClaim(int number, List<ExpenseLine> lines) {
+        String key() {
+            return UUID.nameUUIDFromBytes(("claim " + number).getBytes(UTF_8)).toString();
+        }
+
+        LocalDate date() {
+            return FIRST_DAY.plusDays(2L * number);
+        }
+
+        String json() {
+            return """
+                    {"employee":"%s","date":"%s","amount":%s,"currency":"EUR","status":"approved","lines":[%s]}""".formatted(
+                            EMPLOYEES.get(number % EMPLOYEES.size()),
+                            date(),
+                            BigDecimal.valueOf(
+                                    lines.stream().mapToLong(ExpenseLine::cents).sum(), 2),
+                            lines.stream().map(ExpenseLine::json).collect(Collectors.joining(",")));
+        }
+    }
+
+    record ExpenseLine(String item, long cents) {
+        String json() {
+            return "{\"item\":\"%s\",\"amount\":%s}".formatted(item, BigDecimal.valueOf(cents, 2));
+        }
+    }
+
     private DemoCompany() {}
+
+    /** The claims of the first quarter. They have one to six lines, in turn. */
+    static List<ExpenseClaim> claims() {
+        Random random = new Random(2026);
+        return IntStream.range(0, 40)
+                .mapToObj(number -> new ExpenseClaim(
+                        number,
+                        COSTS.stream()
+                                .limit(1 + number % COSTS.size())
+                                .map(item -> new ExpenseLine(item, 800 + 10L * random.nextInt(1500)))
+                                .toList()))
+                .toList();
+    }
 
     /** The everyday sales, in the order of their invoices. Their payments have numbers from 1043. */
     static List<Sale> sales() {

@@ -5,9 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.demo.DemoCompany.Customer;
+import io.blockdb.cli.demo.DemoCompany.ExpenseClaim;
+import io.blockdb.cli.demo.DemoCompany.ExpenseLine;
 import io.blockdb.cli.demo.DemoCompany.Sale;
 import io.blockdb.cli.demo.DemoUsers.Author;
 import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
@@ -30,7 +33,8 @@ final class DemoDataWriter {
     static final TableName CUSTOMERS = TableName.of("customers");
     static final TableName INVOICES = TableName.of("invoices");
     static final TableName PAYMENTS = TableName.of("payments");
-    static final List<TableName> TABLES = List.of(CUSTOMERS, INVOICES, PAYMENTS);
+    static final TableName EXPENSES = TableName.of("expenses");
+    static final List<TableName> TABLES = List.of(CUSTOMERS, INVOICES, PAYMENTS, EXPENSES);
 
     private static final Duration TEN_YEARS = Duration.ofDays(3653);
 
@@ -45,6 +49,7 @@ final class DemoDataWriter {
     private static final Sale BACKDATED =
             new Sale(DemoCompany.GALLO, 2185, 1902, "Brochures", 490_000, day(3, 27), day(3, 30));
 
+    private final List<ExpenseClaim> claims = DemoCompany.claims();
     private final DemoUsers users;
     private final @Nullable DemoClock clock;
 
@@ -72,8 +77,10 @@ final class DemoDataWriter {
     void write() throws IOException {
         for (TableName table : TABLES) {
             Operation.CreateTable create = new Operation.CreateTable(table, TablePolicy.VERSIONED, true);
+            Duration eraseAfter = table.equals(EXPENSES) ? RetentionRule.period("15y") : null;
             users.admin()
-                    .define(TableDefinitions.create(create, table.equals(CUSTOMERS) ? null : TEN_YEARS, null, true));
+                    .define(TableDefinitions.create(
+                            create, table.equals(CUSTOMERS) ? null : TEN_YEARS, eraseAfter, true));
         }
         WriteBatch customers = new WriteBatch();
         DemoCompany.CUSTOMERS.forEach(customer -> put(customers, CUSTOMERS, customer.id(), customer.json()));
@@ -83,6 +90,7 @@ final class DemoDataWriter {
         sales.addAll(List.of(CHANGED, DOUBLED, DELETED));
         Map<LocalDate, Incident> incidents = new HashMap<>(incidents());
         incidents.putAll(incidentsOfEndUsers());
+        incidents.putAll(incidentsOfExpenses());
         LocalDate unbooked = DemoCompany.FIRST_DAY;
         for (LocalDate day = unbooked; !day.isAfter(DemoCompany.LAST_DAY); day = day.plusDays(1)) {
             Incident incident = incidents.get(day);
@@ -131,6 +139,22 @@ final class DemoDataWriter {
                                 "ann", "T-874", put(new WriteBatch(), INVOICES, invoice, lowered.invoiceJson("paid"))));
     }
 
+    /** These are the table's only writes after the first quarter. */
+    private Map<LocalDate, Incident> incidentsOfExpenses() {
+        ExpenseClaim raised = new ExpenseClaim(36, List.of(new ExpenseLine("Dinner", 48_000)));
+        ExpenseClaim shortened = new ExpenseClaim(17, claims.get(17).lines().subList(1, 6));
+        Operation eraseSooner = Operation.SetRetention.of(EXPENSES, null, RetentionRule.period("11y"));
+        return Map.of(
+                day(4, 22), byEndUser("ben", "T-231", put(new WriteBatch(), EXPENSES, raised.key(), raised.json())),
+                day(5, 12),
+                        () -> users.clerk().write(put(new WriteBatch(), EXPENSES, shortened.key(), shortened.json())),
+                day(5, 19),
+                        () -> users.clerk()
+                                .write(new WriteBatch()
+                                        .delete(EXPENSES, bytes(claims.get(32).key()))),
+                day(10, 5), () -> users.admin().define(List.of(eraseSooner)));
+    }
+
     private Incident byEndUser(String user, @Nullable String ticket, WriteBatch batch) {
         return () -> users.app().write(batch.onBehalfOf(user, ticket));
     }
@@ -139,7 +163,7 @@ final class DemoDataWriter {
         return put(new WriteBatch(), CUSTOMERS, customer.id(), customer.json().replace(before, after));
     }
 
-    /** The clerk writes the invoices of some days, the bank reports their payments, and the bookkeeper closes what is paid. */
+    /** The clerk writes the invoices of some days, the bank reports their payments, and the bookkeeper closes what is paid and approves expenses. */
     private void book(LocalDate first, LocalDate last, List<Sale> sales) throws IOException {
         WriteBatch issued = new WriteBatch();
         WriteBatch received = new WriteBatch();
@@ -151,6 +175,11 @@ final class DemoDataWriter {
             if (!sale.paid().isBefore(first) && !sale.paid().isAfter(last)) {
                 put(received, PAYMENTS, sale.paymentKey(), sale.paymentJson());
                 put(closed, INVOICES, sale.invoiceKey(), sale.invoiceJson("paid"));
+            }
+        }
+        for (ExpenseClaim claim : claims) {
+            if (!claim.date().isBefore(first) && !claim.date().isAfter(last)) {
+                put(closed, EXPENSES, claim.key(), claim.json());
             }
         }
         writeAt(last, 9, users.clerk(), issued);

@@ -1,9 +1,10 @@
 import { parseJson, toKey } from "./codec.js";
-import { diffTotals, plainDiff } from "./diff.js";
+import { activity, diffTotals, plainDiff } from "./diff.js";
 import { messageOf } from "./errors.js";
 import { fetchEvidence } from "./evidence.js";
 import { Http } from "./http.js";
 import { checked } from "./options.js";
+import { pageable } from "./paging.js";
 import { ProvedReads } from "./proved.js";
 import { Reads } from "./reads.js";
 import { Prover } from "./receipts.js";
@@ -16,6 +17,7 @@ import { Writes } from "./writes.js";
 
 /**
  * @import { Entry } from "./entry.js"
+ * @import { ActivityEntry, ActivityOptions, ErasedRevisions, EraseOptions, Erasure, Listing, Value } from "./types.js"
  * @import { Bundle, Bytes, Call, CallOptions, Change, Checkpoint, Commit, DiffOptions, DiffTotals, RecordChange } from "./types.js"
  * @import { Condition, EvidenceFile, EvidenceOptions, FindOptions, AgedGetOptions, Group, GroupOptions, HistoryOptions } from "./types.js"
  * @import { Operation, Options, ProofOptions, PutOptions, ReadOptions, RequestOptions, ScanOptions } from "./types.js"
@@ -63,7 +65,7 @@ export class BlockDb {
    * Resolves when the value is on disk, and with `verify: true` when that is proved. In a write-once table, the same value again gives the first commit.
    *
    * @param {Bytes} key
-   * @param {Bytes} value
+   * @param {Value} value
    * @param {PutOptions} [options]
    * @param {...never} surplus
    * @returns {Promise<Commit>}
@@ -112,6 +114,49 @@ export class BlockDb {
   async transact(work, options = {}, ...surplus) {
     checked("transact", options, surplus);
     return transact({ http: this.#http, reads: this.#reads, writes: this.#writes }, work, options);
+  }
+
+  /**
+   * Destroys the value of one revision in an erasable table. Erasing it again has no effect. Only admins may.
+   *
+   * @param {Bytes} key
+   * @param {EraseOptions & { sequence: number }} options
+   * @param {...never} surplus
+   * @returns {Promise<Erasure>}
+   */
+  async erase(key, options, ...surplus) {
+    return this.#writes.erase(key, checked("erase", options, surplus));
+  }
+
+  /**
+   * As `erase`, for all revisions of a record, or with "older" for all but the newest. If one cannot be erased, none is. After a
+   * failure, repeat the call: it erases what is left, and what was written since. A server of 0.3.0 or older refuses it.
+   *
+   * @param {Bytes} key
+   * @param {EraseOptions & { revisions: "all" | "older" }} options
+   * @param {...never} surplus
+   * @returns {Promise<ErasedRevisions>}
+   */
+  async eraseRevisions(key, options, ...surplus) {
+    return this.#writes.eraseRevisions(key, checked("eraseRevisions", options, surplus));
+  }
+
+  /**
+   * Declares an index for `find`, which the server builds in the background. Declaring it again has no effect. Only admins may.
+   *
+   * @param {string} table
+   * @param {string} name
+   * @param {string} fields such as "customer.id, date:desc"
+   * @param {{ unique?: boolean } & CallOptions} [options]
+   * @param {...never} surplus
+   * @returns {Promise<void>}
+   */
+  async createIndex(table, name, fields, options = {}, ...surplus) {
+    const { unique, signal } = checked("createIndex", options, surplus);
+    if (![table, name, fields].every((text) => typeof text === "string")) {
+      throw new TypeError("createIndex takes the table, the name and the fields as strings");
+    }
+    return this.#writes.createIndex({ table, name, fields, unique }, signal);
   }
 
   /**
@@ -194,22 +239,22 @@ export class BlockDb {
    * The entries of a table in the order of their keys. Pages are fetched as they are needed, and show one moment.
    *
    * @param {ScanOptions} [options]
-   * @returns {AsyncGenerator<Entry, void>}
+   * @returns {Listing<Entry>}
    */
   scan(options = {}) {
     checked("scan", options);
-    return this.#readsFor(options).scan(options);
+    return pageable((paging) => this.#readsFor(options).scan(options, paging));
   }
 
   /**
    * The entries whose JSON values meet a condition, as the server finds them. Pages are fetched as in `scan`.
    *
    * @param {FindOptions} options
-   * @returns {AsyncGenerator<Entry, void>}
+   * @returns {Listing<Entry>}
    */
   find(options) {
     checked("find", options);
-    return this.#reads.find(options);
+    return pageable((paging) => this.#reads.find(options, paging));
   }
 
   /**
@@ -227,13 +272,31 @@ export class BlockDb {
    * The records that were added, changed, deleted, expired or erased between two moments, in the order of their keys.
    *
    * @param {DiffOptions} [options]
-   * @returns {AsyncGenerator<RecordChange, void>}
+   * @returns {Listing<RecordChange>}
    */
   diff(options = {}) {
     checked("diff", options);
-    return this.#reads.verifies(options)
-      ? verifiedDiff(this.#reads, this.#proved, options)
-      : plainDiff(this.#http, options);
+    return pageable((paging) => {
+      if (!this.#reads.verifies(options)) {
+        return plainDiff(this.#http, options, paging);
+      }
+      paging.requireWhole("a verified diff");
+      return verifiedDiff(this.#reads, this.#proved, options);
+    });
+  }
+
+  /**
+   * The writes, deletes and erasures of all tables, the newest first. They have no proof: with keys, pass `verify: false`.
+   *
+   * @param {ActivityOptions} [options]
+   * @returns {Listing<ActivityEntry>}
+   */
+  activity(options = {}) {
+    checked("activity", options);
+    if (this.#reads.verifies(options)) {
+      throw new TypeError("no receipt proves a list of activity: pass verify: false to take the server's word");
+    }
+    return pageable((paging) => activity(this.#http, options, paging));
   }
 
   /**
@@ -251,15 +314,15 @@ export class BlockDb {
   }
 
   /**
-   * All revisions of a key with its deletions, the oldest first. Pages are fetched as in `scan`.
+   * All revisions of a key with its deletions, the oldest first, or with `reverse` the newest. Pages are fetched as in `scan`.
    *
    * @param {Bytes} key
    * @param {HistoryOptions} [options]
-   * @returns {AsyncGenerator<Entry, void>}
+   * @returns {Listing<Entry>}
    */
   history(key, options = {}) {
     checked("history", options);
-    return this.#readsFor(options).history(key, options);
+    return pageable((paging) => this.#readsFor(options).history(key, options, paging));
   }
 
   /**

@@ -70,12 +70,14 @@ export function compare(one, other) {
  * @param {string} literal
  * @returns {number}
  */
-function exactNumber(literal) {
+export function exactNumber(literal) {
   /** @param {string} text */
   const digits = (text) => /[1-9](?:\d*[1-9])?/.exec(text.split(/e/i)[0].replace(".", ""))?.[0];
   const number = Number(literal);
   if (digits(String(number)) !== digits(literal)) {
-    throw new RangeError(`a JavaScript number cannot hold ${literal}: use json(String), or give json a decimal type`);
+    throw new RangeError(
+      `a JavaScript number cannot hold ${literal}: use json(JsonNumber.of), or give json a decimal type`,
+    );
   }
   return number;
 }

@@ -4,18 +4,20 @@ import { parseJson, toText } from "./codec.js";
 import { readEntry } from "./entry.js";
 import { writtenName } from "./find/fields.js";
 import { formatDecimal, parseDecimal, plus } from "./find/values.js";
+import { Paging } from "./paging.js";
 import { pages, rangeOf, reportGaps, textOf } from "./reads.js";
 
 /**
  * @import { Fields } from "./codec.js"
  * @import { Http } from "./http.js"
+ * @import { ActivityEntry, ActivityOptions } from "./types.js"
  * @import { ChangeKind, DiffOptions, DiffTotals, FieldChange, Query, RecordChange } from "./types.js"
  */
 
 /** @type {ChangeKind[]} */
 export const KINDS = ["added", "changed", "deleted", "expired", "erased"];
 
-const VALUE_BYTES_MAX = 128 << 10;
+export const VALUE_BYTES_MAX = 128 << 10;
 
 /** Each name repeats those around it, so all names can be much longer than the value. */
 const NAMES_MAX = 4 * VALUE_BYTES_MAX;
@@ -70,7 +72,7 @@ export function flat(value) {
  * @param {unknown} value
  * @returns {value is object}
  */
-const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
+export const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** @type {(value: unknown) => string} */
 const jsonOf = (value) => {
@@ -91,23 +93,64 @@ const jsonOf = (value) => {
  * @param {DiffOptions} options
  * @param {(page: Fields) => T[]} read
  * @param {Query} [more]
+ * @param {Paging} [paging]
  * @returns {AsyncGenerator<T, void>}
  */
-export async function* diffPages(http, options, read, more) {
-  const { table, kinds, author, where, keysOnly, pageSize, signal } = options;
+export async function* diffPages(http, options, read, more, paging) {
   const { prefix, from, to } = rangeOf(keysOf(options)).bounds;
+  yield* filteredPages(http, "diff", options, read, { prefix, from_key: from, to_key: to, ...more }, paging);
+}
+
+/**
+ * The pages of changes or of activity, with the filters that both take.
+ *
+ * @template T
+ * @param {Http} http
+ * @param {string} path
+ * @param {DiffOptions} options
+ * @param {(page: Fields) => T[]} read
+ * @param {Query} more
+ * @returns {AsyncGenerator<T, void>}
+ */
+async function* filteredPages(http, path, options, read, more, paging = new Paging()) {
+  const { table, kinds, author, where, changedField, keysOnly, pageSize, signal } = options;
   const query = {
-    ...{ table, encoding: "base64", prefix, from_key: from, to_key: to, keys_only: keysOnly, limit: pageSize },
+    ...{ table, encoding: "base64", keys_only: keysOnly, limit: pageSize, changed_field: changedField || undefined },
     ...{ from: textOf(options.from), to: textOf(options.to), kind: kinds?.join(), author, where, ...more },
   };
   const fetchPage = (/** @type {string | undefined} */ cursor) =>
-    http.json({ path: "diff", query: { ...query, cursor }, signal }, (page) => {
+    http.json({ path, query: { ...query, cursor }, signal }, (page) => {
       reportGaps(page, options);
+      paging.notes.searched = page.textIfAny("searched") ?? "";
+      paging.notes.warnings = page.has("warnings") ? page.texts("warnings") : [];
       return { items: read(page), cursor: page.textIfAny("cursor") };
     });
-  for await (const items of pages(fetchPage)) {
+  for await (const items of pages(fetchPage, paging)) {
     yield* items;
   }
+}
+
+/**
+ * @param {Http} http
+ * @param {ActivityOptions} options
+ * @param {Paging} paging
+ * @returns {AsyncGenerator<ActivityEntry, void>}
+ */
+export function activity(http, options, paging) {
+  // An older server refuses these parameters, so their defaults are left out.
+  const more = {
+    reference: options.reference || undefined,
+    key_contains: options.keyContains || undefined,
+    scope: options.scope === "records" ? undefined : options.scope,
+  };
+  /** @type {(row: Fields) => ActivityEntry} */
+  const read = (row) => ({
+    ...readChange(row, row.text("table")),
+    ...{ table: row.text("table"), ledgerId: row.text("ledger_id"), sequence: row.count("sequence_number") },
+    ...{ timestamp: row.count("timestamp"), author: row.text("author"), authorName: row.textIfAny("author_name") },
+    ...{ reason: row.textIfAny("reason"), description: row.textIfAny("description") },
+  });
+  return filteredPages(http, "activity", options, (page) => page.list("entries").map(read), more, paging);
 }
 
 /** @param {DiffOptions} options */
@@ -116,10 +159,12 @@ export const keysOf = ({ prefix, fromKey, toKey }) => ({ prefix, from: fromKey, 
 /**
  * @param {Http} http
  * @param {DiffOptions} options
+ * @param {Paging} [paging]
  * @returns {AsyncGenerator<RecordChange, void>}
  */
-export function plainDiff(http, options) {
-  return diffPages(http, options, (page) => page.list("changes").map((row) => readChange(row, options.table)));
+export function plainDiff(http, options, paging) {
+  const read = (/** @type {Fields} */ page) => page.list("changes").map((row) => readChange(row, options.table));
+  return diffPages(http, options, read, {}, paging);
 }
 
 /**
@@ -166,10 +211,12 @@ export async function diffTotals(http, options) {
     const currencies = [...new Set([...all.currencies, ...totals.texts("currencies")])].sort();
     return [{ ...Object.fromEntries(KINDS.map((kind) => [kind, all[kind] + totals.count(kind)])), sums, currencies }];
   };
-  for await (const soFar of diffPages(http, options, read, { count: true, sum: options.sum })) {
+  const paging = new Paging();
+  for await (const soFar of diffPages(http, options, read, { count: true, sum: options.sum }, paging)) {
     Object.assign(all, soFar);
   }
-  return all;
+  const { warnings } = paging.notes;
+  return warnings.length > 0 ? { ...all, warnings } : all;
 }
 
 /** @type {(one: string, other?: string) => string} */

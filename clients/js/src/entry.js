@@ -88,7 +88,7 @@ export class Entry {
    * The value as JSON. Throws a `RangeError` if a number would lose digits.
    *
    * @template [T=unknown]
-   * @param {(literal: string) => unknown} [number] converts the text of each number instead, such as `String` or
+   * @param {(literal: string) => unknown} [number] converts the text of each number instead, such as `JsonNumber.of`, `String` or
    *   `(text) => new Decimal(text)`
    * @returns {T}
    */

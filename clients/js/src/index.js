@@ -12,11 +12,14 @@ export {
 } from "./errors.js";
 export { FileDigest } from "./file-digest.js";
 export { search } from "./find/search.js";
+export { JsonNumber } from "./json.js";
 export { quote } from "./reads.js";
 export { Verdict } from "./verdict.js";
 export { parseAuthor } from "./verifier/author.js";
 
 /**
+ * @typedef {import("./types.js").ActivityEntry} ActivityEntry
+ * @typedef {import("./types.js").ActivityOptions} ActivityOptions
  * @typedef {import("./types.js").At} At
  * @typedef {import("./verifier/author.js").Author} Author
  * @typedef {import("./types.js").Bundle} Bundle
@@ -32,6 +35,9 @@ export { parseAuthor } from "./verifier/author.js";
  * @typedef {import("./types.js").DiffOptions} DiffOptions
  * @typedef {import("./types.js").DiffTotals} DiffTotals
  * @typedef {import("./entry.js").Entry} Entry
+ * @typedef {import("./types.js").ErasedRevisions} ErasedRevisions
+ * @typedef {import("./types.js").EraseOptions} EraseOptions
+ * @typedef {import("./types.js").Erasure} Erasure
  * @typedef {import("./types.js").EvidenceFile} EvidenceFile
  * @typedef {import("./types.js").EvidenceOptions} EvidenceOptions
  * @typedef {import("./types.js").FieldChange} FieldChange
@@ -57,6 +63,17 @@ export { parseAuthor } from "./verifier/author.js";
  * @typedef {import("./types.js").Table} Table
  * @typedef {import("./types.js").TransactOptions} TransactOptions
  * @typedef {import("./types.js").Transaction} Transaction
+ * @typedef {import("./types.js").Value} Value
  * @typedef {import("./types.js").WatchOptions} WatchOptions
  * @typedef {import("./types.js").WriteOptions} WriteOptions
+ */
+
+/**
+ * @template T
+ * @typedef {import("./types.js").Listing<T>} Listing
+ */
+
+/**
+ * @template T
+ * @typedef {import("./types.js").Page<T>} Page
  */

@@ -39,8 +39,9 @@ const range = { prefix: bytes, from: bytes, to: bytes };
 const list = { ...read, pageSize: whole(1), signal };
 const found = { ...list, ...past, where: text, scanLimit: whole(0), onGaps: callback };
 const totals = { groupBy: text, sum: text, min: text, max: text };
-const period = { from: moment, to: moment, prefix: bytes, fromKey: bytes, toKey: bytes };
-const diff = { ...list, ...period, kinds: object, author: text, where: text, onGaps: callback, keysOnly: flag };
+const filters = { from: moment, to: moment, kinds: object, author: text, where: text, changedField: text };
+const changes = { ...list, ...filters, onGaps: callback, keysOnly: flag };
+const diff = { ...changes, prefix: bytes, fromKey: bytes, toKey: bytes };
 const whom = { onBehalfOf: text, reference: text };
 const batch = { ...read, ...whom, requestId: text, signal };
 const deletion = { table: text, verify: flag, ifSequence: whole(1) };
@@ -68,6 +69,9 @@ const CALLS = {
   "put in a transaction": { table: text, verify: flag, ttlSeconds: whole(1) },
   "delete in a transaction": { table: text, verify: flag },
   createTable: { policy: text, erasable: flag, proved: flag, require: text, signal },
+  createIndex: { unique: flag, signal },
+  erase: { table: text, sequence: whole(0), reason: text, ...whom, signal },
+  eraseRevisions: { table: text, revisions: text, reason: text, ...whom, signal },
   setProved: { signal },
   setRule: { signal },
   setImplicitTables: { signal },
@@ -81,7 +85,8 @@ const CALLS = {
   search: { where: text, order: text, ...totals },
   diff,
   diffTotals: { ...diff, sum: text },
-  history: { ...list, ...past, ledgerId: text },
+  activity: { ...changes, reference: text, keyContains: text, scope: text },
+  history: { ...list, ...past, reverse: flag, ledgerId: text },
   watch: {
     ...{ ...read, key: bytes, prefix: bytes, from: whole(0), after: text, ledgerId: text },
     ...{ values: flag, maxSilence: millis, signal },

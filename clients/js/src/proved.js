@@ -9,6 +9,7 @@ import { checkPage, checkState, isAbout, isAboutOneKey, isPresent, parsePage, po
 
 /**
  * @import { Entry } from "./entry.js"
+ * @import { Paging } from "./paging.js"
  * @import { TrustedLedger } from "./ledger.js"
  * @import { Trust } from "./trust.js"
  * @import { AgedGetOptions, Bytes, Call, HistoryOptions, ProofOptions, Range, ScanOptions, Written } from "./types.js"
@@ -129,20 +130,31 @@ export class ProvedReads {
   /**
    * @param {Bytes} key
    * @param {HistoryOptions} options
+   * @param {Paging} [paging]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  async *history(key, options) {
+  async *history(key, options, paging) {
+    paging?.requireWhole("a proved history");
+    const held = [];
     const prover = new Prover(this.#trust, options);
     for await (const revision of this.#revisions(prover, { ...options, kind: "history", key: toKey(key) })) {
-      yield await prover.complete(revision);
+      const entry = await prover.complete(revision);
+      if (options.reverse) {
+        held.push(entry); // A proof begins with the oldest revision.
+      } else {
+        yield entry;
+      }
     }
+    yield* held.reverse();
   }
 
   /**
    * @param {ScanOptions} options
+   * @param {Paging} [paging]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  async *scan(options) {
+  async *scan(options, paging) {
+    paging?.requireWhole("a proved list");
     if (options.reverse) {
       throw new TypeError("a proved list cannot be reversed: reverse it yourself, or pass verify: false");
     }

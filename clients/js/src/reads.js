@@ -4,6 +4,7 @@ import { absentIf, MalformedAnswerError, missingValue, RefusedError, UnprovedErr
 import { Matcher, Row } from "./find/matcher.js";
 import { keyRoute } from "./http.js";
 import { expiryTime, parseAt, proveMoment } from "./moment.js";
+import { Paging } from "./paging.js";
 import { Prover } from "./receipts.js";
 import { asksToVerify } from "./verdict.js";
 import { equal } from "./verifier/bytes.js";
@@ -86,18 +87,17 @@ export function readPage(page, name, known) {
  * @param {(cursor?: string) => Promise<Page<T> | undefined>} fetchPage
  * @returns {AsyncGenerator<T[]>}
  */
-export async function* pages(fetchPage) {
-  /** @type {Page<T> | undefined} */
-  let page;
+export async function* pages(fetchPage, paging = new Paging()) {
+  let cursor = paging.start;
   do {
-    /** @type {string | undefined} */
-    const cursor = page?.cursor;
-    page = await fetchPage(cursor);
+    const page = await fetchPage(cursor);
     if (cursor !== undefined && cursor === page?.cursor) {
       throw new MalformedAnswerError("the listing makes no progress: the server returned the same cursor again");
     }
     yield page?.items ?? [];
-  } while (page?.cursor !== undefined);
+    cursor = page?.cursor;
+  } while (cursor !== undefined && !paging.onePage);
+  paging.following = cursor; // A reader that has stopped within the page gets no cursor.
 }
 
 /**
@@ -106,12 +106,13 @@ export async function* pages(fetchPage) {
  * @param {(cursor?: string) => Promise<Page<Entry> | undefined>} fetchPage
  * @param {((entry: Entry) => Promise<Entry>) | undefined} prove
  * @param {Fits} fits
+ * @param {Paging} [paging]
  * @returns {AsyncGenerator<Entry, void>}
  */
-export async function* listing(fetchPage, prove, fits) {
+export async function* listing(fetchPage, prove, fits, paging) {
   /** @type {Entry | undefined} */
   let previous;
-  for await (const items of pages(fetchPage)) {
+  for await (const items of pages(fetchPage, paging)) {
     if (!prove) {
       yield* items;
       continue;
@@ -286,21 +287,23 @@ export class Reads {
 
   /**
    * @param {ScanOptions} options
+   * @param {Paging} [paging]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  scan(options) {
+  scan(options, paging) {
     const { bounds, fits } = rangeOf(options, options.reverse);
-    return this.#entries(this.prover(options), "scan", { ...bounds, reverse: options.reverse }, options, fits);
+    return this.#entries(this.prover(options), "scan", { ...bounds, reverse: options.reverse }, options, fits, paging);
   }
 
   /**
    * @param {FindOptions} options
+   * @param {Paging} [paging]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  find(options) {
+  find(options, paging) {
     const { where, order, scanLimit } = options;
     const query = { where, order, scan_limit: scanLimit };
-    return this.#entries(this.prover(options), "find", query, options, searched(options));
+    return this.#entries(this.prover(options), "find", query, options, searched(options), paging);
   }
 
   /**
@@ -309,9 +312,10 @@ export class Reads {
    * @param {Query} query
    * @param {FindOptions} options
    * @param {Fits} fits
+   * @param {Paging} [paging]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  async *#entries(prover, path, query, options, fits) {
+  async *#entries(prover, path, query, options, fits, paging) {
     const { table = "default", signal } = options;
     /** @type {(at?: At) => (cursor?: string) => Promise<Page<Entry>>} */
     const pagesAt = (at) => (cursor) =>
@@ -320,7 +324,7 @@ export class Reads {
         return readPage(page, "entries", { table });
       });
     if (!prover) {
-      return yield* listing(pagesAt(options.at), undefined, fits);
+      return yield* listing(pagesAt(options.at), undefined, fits, paging);
     }
     const asked = parseAt(options.at);
     const ledgers = await prover.trust.ledgers(signal);
@@ -333,6 +337,7 @@ export class Reads {
       pagesAt(datedAt(moment, options)),
       (claimed) => prover.confirm(claimed),
       belongs,
+      paging,
     )) {
       if (isPresent(entry, expiryTime(options))) {
         yield entry;
@@ -344,33 +349,36 @@ export class Reads {
   /**
    * @param {Bytes} given
    * @param {HistoryOptions} options
+   * @param {Paging} [paging]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  history(given, options) {
+  history(given, options, paging) {
     const prover = this.prover(options);
     if (!prover && options.at !== undefined) {
       throw new TypeError("only a verified history takes at: give the client the option keys");
     }
-    return this.#revisions(prover, toKey(given), options);
+    return this.#revisions(prover, toKey(given), options, paging);
   }
 
   /**
    * @param {Prover | undefined} prover
    * @param {Uint8Array} key
    * @param {HistoryOptions} options
+   * @param {Paging} [paging]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  async *#revisions(prover, key, { table = "default", pageSize: limit, at, ledgerId, signal }) {
+  async *#revisions(prover, key, { table = "default", pageSize: limit, at, reverse, ledgerId, signal }, paging) {
     const named = table.startsWith("_") ? ledgerId : undefined;
     const revisions = listing(
       (cursor) =>
         this.#http
-          .json({ ...keyRoute("history", table, key, { limit, cursor, ledger: named }), signal }, (page) =>
+          .json({ ...keyRoute("history", table, key, { limit, cursor, reverse, ledger: named }), signal }, (page) =>
             readPage(page, "revisions", { table, key }),
           )
           .catch(cursor === undefined ? absentIf("NotFound") : undefined),
       prover && ((claimed) => prover.confirm(new Entry({ ...claimed, ledgerId: named }))),
-      (entry, previous) => entry.sequence > (previous?.sequence ?? -1),
+      (entry, previous) => !previous || (entry.sequence - previous.sequence) * (reverse ? -1 : 1) > 0,
+      paging,
     );
     if (!prover) {
       return yield* revisions;
@@ -379,12 +387,13 @@ export class Reads {
     const ledger = await prover.ledgerOf({ table, key, ledgerId });
     const moment = await proveMoment(prover, table, asked, [ledger]);
     prover.verdict.unproved.add("complete");
-    // The route knows no moment, so the history ends where it leaves the moment.
+    // The route knows no moment, so it also lists later revisions.
     for await (const entry of revisions) {
-      if (!(await moment.includes(entry))) {
+      if (await moment.includes(entry)) {
+        yield entry;
+      } else if (!reverse) {
         break;
       }
-      yield entry;
     }
     await prover.checkSilent([ledger]);
   }

@@ -14,7 +14,7 @@ import { encode, randomHex, sentOf } from "./writes.js";
  * @import { Http } from "./http.js"
  * @import { Reads } from "./reads.js"
  * @import { Prover } from "./receipts.js"
- * @import { Bytes, Call, ListOptions, Operation, Range } from "./types.js"
+ * @import { Bytes, Call, ListOptions, Operation, Range, Value } from "./types.js"
  * @import { ProvedWrite, ReadOptions, TransactOptions, Transaction, Written } from "./types.js"
  * @import { SentWrite } from "./verifier/written.js"
  * @import { Writes } from "./writes.js"
@@ -129,7 +129,7 @@ class OpenTransaction {
 
   /**
    * @param {Bytes} key
-   * @param {Bytes} value
+   * @param {Value} value
    * @param {{ table?: string; ttlSeconds?: number }} [options]
    * @param {...never} surplus
    */

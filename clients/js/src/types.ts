@@ -63,6 +63,9 @@ export interface Call extends RequestOptions {
 /** A key or a value. A string stands for its UTF-8. */
 export type Bytes = string | Uint8Array;
 
+/** A value. A plain object stands for its JSON, in which a `bigint` or a `JsonNumber` keeps all its digits. */
+export type Value = Bytes | object;
+
 /** What the client has checked to prove an entry. */
 export interface Proof {
   /** The receipt as JSON. Anybody can check it with the public key. */
@@ -110,6 +113,8 @@ export interface ListOptions extends ReadOptions {
 }
 
 export interface HistoryOptions extends ListOptions, GetOptions {
+  /** The newest revision comes first. In the mode `proved`, the client holds the whole history in memory for that. */
+  reverse?: boolean;
   /** Each shard has system tables of its own, and this chooses among them. Default: shard 0. */
   ledgerId?: string;
 }
@@ -187,12 +192,40 @@ export interface DiffOptions extends ListOptions {
   kinds?: readonly ChangeKind[];
   /** Only records with such an event by this author or end user. A call that verifies nothing also takes the name of a principal. */
   author?: string;
+  /** That event must also have changed or removed this field, such as "customer.name". */
+  changedField?: string;
   /** Some value that the record had in the period must meet this condition. */
   where?: string;
   /** Takes the fields that `where` could not read in the values of each page, so that records may be missing. */
   onGaps?: (gaps: Gap[]) => void;
   /** Leaves out the values, unless they are verified. */
   keysOnly?: boolean;
+}
+
+/** The filters of `diff` apply to single entries. */
+export interface ActivityOptions extends Omit<DiffOptions, "prefix" | "fromKey" | "toKey" | "verdict"> {
+  /** Default: all that the caller may see. */
+  table?: string;
+  /** Only entries whose reference has this word, such as "T-874". */
+  reference?: string;
+  keyContains?: string;
+  /** "admin" lists changes of rights, rules and keys. Default: "records". */
+  scope?: "records" | "admin" | "all";
+}
+
+/** What one entry of the ledger has done. It has one event. */
+export interface ActivityEntry extends RecordChange {
+  table: string;
+  ledgerId: string;
+  sequence: number;
+  timestamp: number;
+  /** `parseAuthor` finds the end user in it. */
+  author: string;
+  authorName?: string;
+  /** That of an erasure, for auditors and admins. */
+  reason?: string;
+  /** A sentence about a change of rights, rules or keys. */
+  description?: string;
 }
 
 /** What has happened to one record between two moments. */
@@ -237,11 +270,28 @@ export interface DiffTotals extends Record<ChangeKind, number> {
   sums: { field: string; before: string; after: string; unreadable: number }[];
   /** Some that the added values name. With several, a sum may have added euros to dollars. */
   currencies: string[];
+  /** What the server could not search, if anything. */
+  warnings?: string[];
 }
 
 export interface Page<T> {
+  /** There may be few or none, although more follow. */
   items: T[];
+  /** Asks for the next page, also in another process. The last page has none. */
   cursor?: string;
+}
+
+/** What the server says about an unverified `diff` or `activity`, once a page is fetched. Otherwise both are empty. */
+export interface SearchNotes {
+  searched: string;
+  /** What it could not search. Show them, because the list may lack entries. */
+  warnings: string[];
+}
+
+/** It fetches pages as you iterate. A web application asks for one `page` at a time instead. */
+export interface Listing<T> extends AsyncGenerator<T, void>, SearchNotes {
+  /** The first page, or the one for a cursor of a call with the same options. */
+  page(cursor?: string | null): Promise<Page<T> & SearchNotes>;
 }
 
 export interface Condition {
@@ -252,7 +302,7 @@ export interface Condition {
 }
 
 export type Operation = Condition & { key: Bytes; table?: string } & (
-    | { type: "put"; value: Bytes; ttlSeconds?: number }
+    | { type: "put"; value: Value; ttlSeconds?: number }
     | { type: "delete" }
   );
 
@@ -276,6 +326,32 @@ export interface WriteOptions extends VerifiedOptions, EndUserOptions {
 export interface PutOptions extends WriteOptions, Condition {
   /** The value expires after this time. The table must be versioned. */
   ttlSeconds?: number;
+}
+
+export interface EraseOptions extends CallOptions, EndUserOptions {
+  /** Default: "default". */
+  table?: string;
+  /** The ledger keeps it forever, so it must not name a person. */
+  reason: string;
+}
+
+/** What the server reports of an erasure. This is not verified. */
+export interface Erasure {
+  /** The entry in `_erasures` that records it. */
+  sequence: number;
+  /** Whether a member of the cluster or the continuous backup may still have the value. Erase again to ask again. */
+  pending: boolean;
+  /** The known backups, and the files that a repair has set aside, which may still have the value. */
+  copies: string[];
+}
+
+export interface ErasedRevisions {
+  /** How many values the last attempt has erased. */
+  erased: number;
+  /** How many values the record still has: a newest one that should stay, and those that were written meanwhile. */
+  remaining: number;
+  /** The newest erasure, unless none of the revisions ever had a value. */
+  last?: Erasure;
 }
 
 /** The proved place of one put or delete. */
@@ -333,7 +409,7 @@ export interface Transaction {
   /** With `forUpdate`, it locks the key until the end. */
   get(key: Bytes, options?: Omit<ReadOptions, "signal"> & { forUpdate?: boolean }): Promise<Entry | undefined>;
   scan(options?: Omit<ListOptions, "signal"> & Range): AsyncGenerator<Entry, void>;
-  put(key: Bytes, value: Bytes, options?: { table?: string; ttlSeconds?: number }): Promise<void>;
+  put(key: Bytes, value: Value, options?: { table?: string; ttlSeconds?: number }): Promise<void>;
   delete(key: Bytes, options?: { table?: string }): Promise<void>;
 }
 

@@ -1,5 +1,6 @@
 // Derives the changes between two moments from receipts. The server's list, or a proof of state, says which ones to fetch.
 
+import { ChangedField } from "./changed-field.js";
 import { toBase64 } from "./codec.js";
 import { diffPages, fieldChanges, KINDS, keysOf, plainDiff } from "./diff.js";
 import { RefusedError, UnprovedError } from "./errors.js";
@@ -88,6 +89,7 @@ class VerifiedDiff {
   #to;
   #options;
   #matcher;
+  #field;
   #counters;
   #isProved = false;
 
@@ -103,6 +105,7 @@ class VerifiedDiff {
     this.#to = to;
     this.#options = options;
     this.#matcher = options.where?.trim() ? new Matcher({ where: options.where }) : undefined;
+    this.#field = options.changedField ? new ChangedField(options.changedField) : undefined;
     this.#counters = this.#matcher ? countersOf(this.#matcher) : [];
   }
 
@@ -168,7 +171,8 @@ class VerifiedDiff {
       await this.#hints().next(); // Only to refuse a name.
     }
     const erased = new Set();
-    for await (const { key } of this.#hints({ kinds: ["erased"], author: undefined, where: undefined })) {
+    const unfiltered = { author: undefined, where: undefined, changedField: undefined };
+    for await (const { key } of this.#hints({ ...unfiltered, kinds: ["erased"] })) {
       erased.add(toBase64(key));
     }
     for await (const newest of proved.newest(this.#prover, { ...asked, ...keysOf(this.#options) })) {
@@ -250,7 +254,9 @@ class VerifiedDiff {
     const { kinds, author } = this.#options;
     /** @type {(event: ChangeEvent) => boolean} */
     const isWanted = (event) =>
-      (!kinds?.length || kinds.includes(event.kind)) && (author === undefined || isAuthor(event.author, author));
+      (!kinds?.length || kinds.includes(event.kind)) &&
+      (author === undefined || isAuthor(event.author, author)) &&
+      (!this.#field || record.changesField(event, this.#field));
     /** @type {(entry: Entry) => boolean | undefined} A withheld value must not hide a record. */
     const matches = ({ value, state }) => (value ? this.#matcher?.matches(new Row(value)) : state === "withheld");
     if (!record.events.some(isWanted)) {
@@ -287,6 +293,8 @@ class Timeline {
   #before;
   /** @type {Entry | undefined} */
   #current;
+  /** @type {Map<ChangeEvent, Entry>} The value that each event has replaced or ended. */
+  #replaced = new Map();
 
   /**
    * @param {Entry} entry a revision from before the period
@@ -323,7 +331,20 @@ class Timeline {
    * @param {{timestamp?: number, author?: string}} origin
    */
   note(kind, entry, { timestamp = 0, author = "" }) {
-    this.events.push({ kind, sequence: entry.sequence, timestamp, author, entry });
+    const event = { kind, sequence: entry.sequence, timestamp, author, entry };
+    this.events.push(event);
+    if (this.#current && kind !== "erased") {
+      this.#replaced.set(event, this.#current);
+    }
+  }
+
+  /**
+   * @param {ChangeEvent} event
+   * @param {ChangedField} field
+   */
+  changesField(event, field) {
+    const old = this.#replaced.get(event);
+    return old !== undefined && field.differs(old, event.kind === "changed" ? event.entry : undefined);
   }
 
   /**

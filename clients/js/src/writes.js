@@ -1,6 +1,7 @@
-import { toBase64, toBytes, toKey } from "./codec.js";
+import { toBase64, toKey } from "./codec.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
+import { valueBytes } from "./json.js";
 import { Prover } from "./receipts.js";
 import { asksToVerify } from "./verdict.js";
 import { base64, hex } from "./verifier/bytes.js";
@@ -12,6 +13,7 @@ import { askForEvidence, checkCanProve, proveWritten, UndeclaredTable } from "./
  * @import { ProvedReads } from "./proved.js"
  * @import { Trust } from "./trust.js"
  * @import { Call, Commit, Operation, Table, VerifiedOptions, WriteOptions, Written } from "./types.js"
+ * @import { Bytes, ErasedRevisions, EraseOptions, Erasure } from "./types.js"
  * @import { Sent, SentWrite } from "./verifier/written.js"
  * @import { Served } from "./written.js"
  */
@@ -30,7 +32,7 @@ export function encode(operation, table = "default") {
   return {
     table: operation.table ?? table,
     key: toBase64(toKey(operation.key)),
-    value: put && toBase64(toBytes(put.value, "a value")),
+    value: put && toBase64(valueBytes(put.value)),
     ttl_seconds: put?.ttlSeconds,
     if_sequence: operation.ifSequence,
     if_absent: operation.ifAbsent || undefined,
@@ -63,6 +65,18 @@ function readCommit(done) {
     timestamp: done.count("timestamp"),
     existing: done.all.existing === true,
     transactionId: done.textIfAny("tx_id"),
+  };
+}
+
+/**
+ * @param {Fields} done
+ * @returns {Erasure}
+ */
+function readErasure(done) {
+  return {
+    sequence: done.count("sequence_number"),
+    pending: done.all.erased_everywhere === false || done.all.backup_pending === true,
+    copies: [...done.texts("backups"), ...done.texts("quarantined_copies")],
   };
 }
 
@@ -302,6 +316,54 @@ export class Writes {
    */
   setImplicitTables(allowed, signal) {
     return this.#send({ path: "implicit-tables", body: { allowed }, signal, write: "once" }, () => {});
+  }
+
+  /**
+   * @param {{table: string, name: string, fields: string, unique?: boolean}} index
+   * @param {AbortSignal} [signal]
+   */
+  createIndex(index, signal) {
+    return this.#send({ path: "indexes", body: index, signal }, () => {});
+  }
+
+  /**
+   * @param {Bytes} key
+   * @param {EraseOptions & {sequence: number}} options
+   */
+  async erase(key, options) {
+    // Without it, the server would erase the newest value, and a retry perhaps a second one.
+    if (options.sequence === undefined) {
+      throw new TypeError("erase needs the option sequence: take it from the entry, or call eraseRevisions");
+    }
+    return this.#send(await this.#erasure("erase", key, { sequence_number: options.sequence }, options), readErasure);
+  }
+
+  /**
+   * @param {Bytes} key
+   * @param {EraseOptions & {revisions: string}} options
+   * @returns {Promise<ErasedRevisions>}
+   */
+  async eraseRevisions(key, options) {
+    const call = await this.#erasure("erase/revisions", key, { revisions: options.revisions }, options);
+    return this.#send(call, (done) => ({
+      erased: done.count("erased"),
+      remaining: done.count("remaining"),
+      last: done.has("sequence_number") ? readErasure(done) : undefined,
+    }));
+  }
+
+  /**
+   * @param {string} path
+   * @param {Bytes} given
+   * @param {object} which the fields that choose the revisions
+   * @param {EraseOptions} options
+   * @returns {Promise<Call>}
+   */
+  async #erasure(path, given, which, { table = "default", reason, onBehalfOf, reference, signal }) {
+    const key = toKey(given);
+    const ledger = this.#trust && (await new Prover(this.#trust, { signal }).ledgerOf({ table, key })).id;
+    const body = { table, key: toBase64(key), encoding: "base64", reason, on_behalf_of: onBehalfOf, reference };
+    return { path, query: { ledger }, body: { ...body, ...which }, signal };
   }
 
   /**

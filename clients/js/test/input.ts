@@ -23,6 +23,7 @@ describe("input", { timeout: 120_000 }, () => {
       ...{ put: ["k", "v"], delete: ["k"], batch: [[]], transact: [() => {}], createTable: ["t"] },
       ...{ setProved: ["t", true], get: ["k"], history: ["k"], receipt: ["k"], bundle: ["id"] },
       ...{ request: ["tables"], requestText: ["tables"], setRule: ["t", "n > 0"], setImplicitTables: [true] },
+      ...{ erase: ["k"], eraseRevisions: ["k"], createIndex: ["t", "by_n", "n"] },
     };
     for (const method of Object.getOwnPropertyNames(BlockDb.prototype).filter((name) => name !== "constructor")) {
       const given = before[method] ?? [];
@@ -30,7 +31,7 @@ describe("input", { timeout: 120_000 }, () => {
       await assert.rejects(call(db, method, ...given, { signal: 1 }), /signal .* must be an object/, method);
       await assert.rejects(call(db, method, ...given, "accounts"), /must be an object/, method);
     }
-    for (const write of Object.keys(before).filter((name) => /^(put|delete|batch|transact|create|set)/.test(name))) {
+    for (const write of Object.keys(before).filter((name) => /^(put|del|batch|transact|create|set|erase)/.test(name))) {
       await assert.rejects(call(db, write, ...before[write], {}, { ifAbsent: true }), /no argument after/, write);
     }
     assert.ok(new BlockDb("http://127.0.0.1:1", { maxAnswerBytes: Infinity }));

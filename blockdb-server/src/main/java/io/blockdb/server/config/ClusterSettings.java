@@ -12,6 +12,7 @@ import static io.blockdb.settings.SettingTypes.time;
 import static io.blockdb.settings.SettingTypes.whole;
 
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.settings.Peer;
 import io.blockdb.settings.Setting;
 import io.blockdb.settings.SettingTable;
 import java.nio.file.Path;

@@ -1,6 +1,7 @@
 package io.blockdb.server.config;
 
 import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.settings.Peer;
 import io.blockdb.settings.Setting;
 import java.nio.file.Path;
 import java.util.List;

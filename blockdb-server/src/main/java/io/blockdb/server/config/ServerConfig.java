@@ -3,6 +3,7 @@ package io.blockdb.server.config;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.Options;
 import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.settings.Peer;
 import io.blockdb.settings.Setting;
 import io.blockdb.settings.SettingValues;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package io.blockdb.server.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.blockdb.server.config.Peer;
+import io.blockdb.settings.Peer;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

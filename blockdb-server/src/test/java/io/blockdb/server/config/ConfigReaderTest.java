@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.UserPath;
 import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.settings.Peer;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;

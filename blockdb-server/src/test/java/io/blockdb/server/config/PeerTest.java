@@ -2,6 +2,7 @@ package io.blockdb.server.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.blockdb.settings.Peer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.Options;
 import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.settings.Peer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

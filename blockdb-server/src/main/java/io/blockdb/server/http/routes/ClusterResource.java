@@ -2,7 +2,6 @@ package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.server.admin.MembershipService;
-import io.blockdb.server.config.Peer;
 import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
@@ -16,6 +15,7 @@ import io.blockdb.server.http.json.RecordJson;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.ShardStatus;
+import io.blockdb.settings.Peer;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.ByteArrayOutputStream;

@@ -1,4 +1,4 @@
-package io.blockdb.server.security.tls;
+package io.blockdb.tls;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

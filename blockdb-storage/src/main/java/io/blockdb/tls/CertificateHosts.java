@@ -1,4 +1,4 @@
-package io.blockdb.server.security.tls;
+package io.blockdb.tls;
 
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package io.blockdb.server.config;
+package io.blockdb.settings;
 
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -19,7 +19,7 @@ public record Peer(String id, String host, int port, int raftPort) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
     /** The default difference between a node's port for peers and its port for clients. */
-    static final int RAFT_PORT_DISTANCE = 1000;
+    public static final int RAFT_PORT_DISTANCE = 1000;
 
     /** The default port for peers of a node with this port for clients. */
     public static int raftPort(int port) {
@@ -59,7 +59,7 @@ public record Peer(String id, String host, int port, int raftPort) {
     }
 
     /** Whether the text is a valid name of a node. */
-    static boolean isName(String text) {
+    public static boolean isName(String text) {
         return NAME.matcher(text).matches();
     }
 

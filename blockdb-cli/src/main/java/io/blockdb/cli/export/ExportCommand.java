@@ -13,6 +13,7 @@ import io.blockdb.cli.options.KeyRangeOptions;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.PrintableLines;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.prove.SigningSource;
 import io.blockdb.db.BlockDb;
@@ -27,6 +28,7 @@ import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -172,9 +174,10 @@ public final class ExportCommand extends BaseCommand {
         }
         return database().reading(db -> {
             try (ExportTarget target = ExportTarget.open("--output", file, force, out())) {
-                ExportRowWriter rows = forSpreadsheet
-                        ? ExportRowWriter.forSpreadsheet(target.out())
-                        : ExportRowWriter.of(format, target.out());
+                OutputStream lines =
+                        file.equals("-") ? PrintableLines.onTerminal(session(), target.out()) : target.out();
+                ExportRowWriter rows =
+                        forSpreadsheet ? ExportRowWriter.forSpreadsheet(lines) : ExportRowWriter.of(format, lines);
                 return export(db, only, range, target, rows);
             }
         });

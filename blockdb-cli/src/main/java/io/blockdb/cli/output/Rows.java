@@ -35,7 +35,9 @@ public interface Rows extends Closeable {
             case JSONL:
                 return new JsonRows(console.out(), columns, JsonRows.Shape.LINES, false);
             case CSV:
-                return new CsvRows(new CsvWriter(console.out(), console.forSpreadsheet()), columns);
+                return new CsvRows(
+                        new CsvWriter(PrintableLines.onTerminal(console, console.out()), console.forSpreadsheet()),
+                        columns);
             case RAW:
                 return new RawRows(console.out(), columns);
             default:

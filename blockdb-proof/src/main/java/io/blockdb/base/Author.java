@@ -41,7 +41,8 @@ public record Author(String principal, String endUser, String reference) {
         if (endUser.isEmpty()) {
             require(reference.isEmpty(), LONE_REFERENCE);
         } else if (!END_USER.matcher(endUser).matches()) {
-            throw new IllegalArgumentException("the end user must not contain / or #, found '" + endUser + "'");
+            throw new IllegalArgumentException("the end user must not contain / or #, found '" + endUser
+                    + "': name the user by a stable id, such as the claim oid of Microsoft Entra or the UserId of AWS");
         } else if (!PRINCIPAL.matcher(principal).matches()) {
             throw new IllegalArgumentException("beside an end user, the author must be the id of a principal or empty,"
                     + " found '" + principal + "'");

@@ -82,7 +82,7 @@ class DiffCommandTest {
 
         assertTrue(cli.run("diff", "--author", user).err().contains("ask for '/" + user + "'"));
         assertTrue(run("diff --author /" + user).done().contains(user));
-        run("diff --author ffffffffffffffff").done();
+        assertTrue(run("diff --author ffffffffffffffff").err().contains("by the principal ffffffffffffffff"));
     }
 
     @Test
@@ -156,7 +156,11 @@ class DiffCommandTest {
         for (String mode : List.of("", " --verified", " --proved")) {
             String diff = "diff -t books --count" + mode + " --author ";
             assertEquals("2 added, 1 deleted\n", run(diff + "bob").out());
-            assertTrue(run(2, diff + "Root").err().contains("check the spelling"));
+            String said = run(diff + "Root").err();
+            assertTrue(
+                    said.contains(
+                            mode.isEmpty() ? "'Root' (no principal has this name)" : "'Root' (not by a principal"),
+                    said);
         }
         assertTrue(run("diff -t books --proved --author eve").err().contains("end user 'eve' (not by a principal"));
         for (String mode : List.of("", " --count", " --verified", " --proved")) {

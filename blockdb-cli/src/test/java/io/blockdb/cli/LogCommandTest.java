@@ -96,6 +96,56 @@ class LogCommandTest {
     }
 
     @Test
+    void findsATicketAKeyAndAField() {
+        String edit = run(0, "log -t books --author ann").out();
+        for (String filter : List.of("--reference t-1 --key-contains 3/", "--changed-field n")) {
+            assertEquals(edit, run(0, "log " + filter).out());
+        }
+        run(0, "table alter books --proved");
+        for (String mode : List.of("", " --verified", " --proved")) {
+            String diff = "diff -t books --from 2025-03-31 --count" + mode + " --changed-field ";
+            assertEquals("1 changed\n", run(0, diff + "n").out());
+            assertEquals("No changes in table books\n", run(0, diff + "to").out());
+        }
+        assertSays("with the reference 'T-2'. Not searched: expiries", run(0, "log --reference T-2"));
+        assertSays("one field", run(2, "log --changed-field a,b"));
+        assertSays("[records, admin, all]", run(2, "log --scope rules"));
+        for (String format : List.of("table", "csv", "json")) {
+            assertTrue(run(0, "log --scope all -o " + format).out().contains("Switched on the proofs of table books"));
+        }
+    }
+
+    @Test
+    void aRemovedElementIsOneLine() {
+        run(0, "put -t books order {\"lines\":[7,8,9]}");
+        run(0, "put -t books order {\"lines\":[8,9]}");
+        assertTrue(run(0, "log --limit 1").out().endsWith("\n-lines[1]: 7\n\n"));
+        assertTrue(run(0, "log --limit 1 -o jsonl").out().contains("\"elements\":[{\"field\":\"lines[1]\""));
+    }
+
+    @Test
+    void csvHasControlCharactersOnlyInAPipe() {
+        String value = "a\033[2J\u009b\rb";
+        run(0, "put k", value);
+        for (String line : List.of(
+                "log -o csv",
+                "diff --for-spreadsheet",
+                "scan -o csv",
+                "export --format csv",
+                "export --for-spreadsheet")) {
+            cli.terminals("");
+            assertTrue(run(0, line).out().contains(value), line);
+            cli.terminals("1");
+            assertTrue(run(0, line).out().contains("a\\u001b[2J\\u009b\\rb"), line);
+        }
+    }
+
+    @Test
+    void anEndUserWithASlashGetsAdvice() {
+        assertSays("stable id, such as the claim oid", run(2, "put k v --on-behalf-of arn:aws:iam::1:user/ann"));
+    }
+
+    @Test
     void continuesWhereItHasStopped() {
         String all = run(0, "log").out();
         CliHarness.Result first = run(0, "log --limit 2");

@@ -96,16 +96,11 @@ class RemoteDiffTest {
             assertTrue(run(Role.AUDITOR, url, "log --where n=2").err().contains("requires the role reader"));
             String read = run(Role.READER, url, "diff -t books").done();
             assertTrue(!read.contains("WRITER") && read.contains("+{\"n\":2}"), read);
-            for (String mode : List.of("", " --count", " --verified")) {
-                CliHarness.Result hidden = run(Role.READER, url, "diff -t books --author WRITER" + mode);
-                CliHarness.Result misspelt = run(Role.ADMIN, url, "diff -t books --author WRITTER" + mode);
-                for (CliHarness.Result refused : List.of(hidden, misspelt)) {
-                    assertTrue(refused.exit() > 1 && refused.err().contains("no name that you may see"), refused.err());
-                }
-            }
+            checkEmptyAnswers(url);
+            checkRightsOfFilters(url);
             assertEquals(
                     "No changes in table books\n",
-                    run(Role.READER, url, "diff -t books --author READER").done());
+                    run(Role.READER, url, "diff -t books --author READER").out());
             assertTrue(run(Role.ADMIN, url, "diff -t books --author WRITER --verified")
                     .err()
                     .contains("give the id"));
@@ -137,5 +132,34 @@ class RemoteDiffTest {
                         .isPresent());
             }
         }
+    }
+
+    private void checkEmptyAnswers(String url) {
+        Map.of("log", 1, "diff", 1, "diff --count", 1, "diff --keys-only", 1, "diff --verified", 2)
+                .forEach((command, exit) -> {
+                    String line = command + " -t books --author ";
+                    CliHarness.Result hidden = run(Role.READER, url, line + "WRITER");
+                    assertEquals(exit, Math.min(2, hidden.exit()), command + hidden.err());
+                    assertTrue(hidden.err().contains("only auditors and admins can look up"), hidden.err());
+                    // The answer must not tell a reader which names exist.
+                    assertEquals(
+                            hidden.err().replace("WRITER", "ann"),
+                            run(Role.READER, url, line + "ann").err());
+                    assertEquals(0, run(Role.READER, url, line + "/ann").exit(), command);
+                    assertEquals(0, run(Role.ADMIN, url, line + "ann").exit(), command);
+                });
+    }
+
+    private void checkRightsOfFilters(String url) {
+        for (String command : List.of("log", "log -t books", "diff -t books --count")) {
+            assertTrue(
+                    run(Role.AUDITOR, url, command + " --changed-field n").err().contains("requires the role reader"),
+                    command);
+        }
+        assertTrue(run(Role.AUDITOR, url, "log --scope admin").out().contains("Removed the principal WRITER ("));
+        assertTrue(run(Role.READER, url, "log --scope admin").err().contains("requires the role auditor"));
+        CliHarness.Result narrowed = run(Role.READER, url, "log --scope all");
+        assertEquals(run(Role.READER, url, "log").out(), narrowed.out());
+        assertTrue(narrowed.err().contains("rights and rules were not searched"), narrowed.err());
     }
 }

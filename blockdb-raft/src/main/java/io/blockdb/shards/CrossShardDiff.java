@@ -7,6 +7,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.RecordChange;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.DatedCut;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -30,11 +31,28 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to) 
     }
 
     DiffPage ask(Source source, DiffQuery query) throws IOException {
+        if (!query.changedField().isEmpty()) {
+            return withNewFilter(() -> source.filteredDiff(from, to, query));
+        }
+        Source.BasicDiffQuery basic = Source.BasicDiffQuery.of(query);
         try {
-            return source.diffWithGaps(from, to, query);
+            return source.diffWithGaps(from, to, basic);
         } catch (NotServedException e) {
             // The member may be of a release that counts no gaps.
-            return source.diff(from, to, query).page(query.where().isBlank() ? 0 : -1);
+            return source.diff(from, to, basic).page(query.where().isBlank() ? 0 : -1);
+        }
+    }
+
+    /** Makes a call that has no substitute in older members, because they would leave its filter out. */
+    static <R> R withNewFilter(Task<R> call) throws IOException {
+        try {
+            return call.run();
+        } catch (NotServedException e) {
+            NotServedException explained = new NotServedException(
+                    e.getMessage()
+                            + "; if it runs release 0.3.0, upgrade it, or search without reference, part of the key, changed field and scope");
+            explained.initCause(e);
+            throw explained;
         }
     }
 

@@ -315,7 +315,16 @@ public final class CrossShardReads {
     List<ActivityReader.Part> activity(Cut from, Cut to, ActivityQuery query, List<Long> remaining) throws IOException {
         return router.each(
                 router.all(),
-                shard -> router.read(shard, source -> source.activity(from, to, query, remaining.get(shard))));
+                shard -> router.read(shard, source -> activity(source, from, to, query, remaining.get(shard))));
+    }
+
+    /** Uses the call that all members know, unless that would lose a filter. */
+    static ActivityReader.Part activity(Source source, Cut from, Cut to, ActivityQuery query, long remaining)
+            throws IOException {
+        Source.BasicActivityQuery basic = Source.BasicActivityQuery.of(query);
+        return basic.query().equals(query)
+                ? source.activity(from, to, basic, remaining)
+                : CrossShardDiff.withNewFilter(() -> source.filteredActivity(from, to, query, remaining));
     }
 
     /** The time of the newest block of a cut. */

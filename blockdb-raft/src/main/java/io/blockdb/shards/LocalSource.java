@@ -425,12 +425,17 @@ record LocalSource(LocalParticipant replica) implements Source {
     }
 
     @Override
-    public BasicDiff diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
+    public BasicDiff diff(@Nullable DatedCut from, DatedCut to, BasicDiffQuery query) throws IOException {
         return BasicDiff.of(diffWithGaps(from, to, query));
     }
 
     @Override
-    public DiffPage diffWithGaps(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
+    public DiffPage diffWithGaps(@Nullable DatedCut from, DatedCut to, BasicDiffQuery query) throws IOException {
+        return filteredDiff(from, to, query.query());
+    }
+
+    @Override
+    public DiffPage filteredDiff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
         return snapshot(to.cut())
                 .diff(from == null ? DiffBound.BEGINNING : bound(from, query), bound(to, query), query);
     }
@@ -441,7 +446,13 @@ record LocalSource(LocalParticipant replica) implements Source {
     }
 
     @Override
-    public ActivityReader.Part activity(Cut from, Cut to, ActivityQuery query, long remaining) throws IOException {
+    public ActivityReader.Part activity(Cut from, Cut to, BasicActivityQuery query, long remaining) throws IOException {
+        return filteredActivity(from, to, query.query(), remaining);
+    }
+
+    @Override
+    public ActivityReader.Part filteredActivity(Cut from, Cut to, ActivityQuery query, long remaining)
+            throws IOException {
         ActivityScan.Bound start = boundOfAll(from);
         return new ActivityReader.Part(start.entries(), snapshot(to).activity(start, boundOfAll(to), query, remaining));
     }

@@ -8,6 +8,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.HistoryPage;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.ShardLedger;
@@ -99,6 +100,54 @@ interface Source {
         }
     }
 
+    /** A {@link DiffQuery} without a changed field. */
+    record BasicDiffQuery(
+            TableName table,
+            KeyRange range,
+            List<RecordChange.Kind> kinds,
+            List<String> authors,
+            String where,
+            String sum,
+            DiffQuery.Content output,
+            int limit,
+            byte @Nullable [] position) {
+        static BasicDiffQuery of(DiffQuery all) {
+            return new BasicDiffQuery(
+                    all.table(),
+                    all.range(),
+                    all.kinds(),
+                    all.authors(),
+                    all.where(),
+                    all.sum(),
+                    all.output(),
+                    all.limit(),
+                    all.position());
+        }
+
+        DiffQuery query() {
+            return new DiffQuery(table, range, kinds, authors, where, sum, output, limit, position);
+        }
+    }
+
+    /** An {@link ActivityQuery} for records with any reference, key and field. */
+    record BasicActivityQuery(
+            @Nullable List<TableName> tables,
+            @Nullable List<TableName> readable,
+            List<RecordChange.Kind> kinds,
+            List<String> authors,
+            String where,
+            boolean keysOnly,
+            int limit) {
+        static BasicActivityQuery of(ActivityQuery all) {
+            return new BasicActivityQuery(
+                    all.tables(), all.readable(), all.kinds(), all.authors(), all.where(), all.keysOnly(), all.limit());
+        }
+
+        ActivityQuery query() {
+            return new ActivityQuery(tables, readable, kinds, authors, where, keysOnly, limit);
+        }
+    }
+
     /** {@link DiffTotals} without gaps. */
     record BasicTotals(List<Long> counts, List<DiffTotals.Sum> sums, List<String> currencies) {}
 
@@ -174,13 +223,19 @@ interface Source {
     CrossShardSearch.Answer inquireAsOf(ExtendedQuery inquiry, byte @Nullable [] after, DatedCut at) throws IOException;
 
     /** A page of changes, without large values. */
-    DiffPage diffWithGaps(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
+    DiffPage diffWithGaps(@Nullable DatedCut from, DatedCut to, BasicDiffQuery query) throws IOException;
 
     /** As {@link #diffWithGaps}, between members of which one does not know that. */
-    BasicDiff diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
+    BasicDiff diff(@Nullable DatedCut from, DatedCut to, BasicDiffQuery query) throws IOException;
 
     /** A page of activity, from so many of the oldest entries between two cuts. */
-    ActivityReader.Part activity(Cut from, Cut to, ActivityQuery query, long remaining) throws IOException;
+    ActivityReader.Part activity(Cut from, Cut to, BasicActivityQuery query, long remaining) throws IOException;
+
+    /** As {@link #diffWithGaps}, with a filter that members of 0.3.0 do not know. */
+    DiffPage filteredDiff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
+
+    /** As {@link #activity}, with filters that members of 0.3.0 do not know. */
+    ActivityReader.Part filteredActivity(Cut from, Cut to, ActivityQuery query, long remaining) throws IOException;
 
     DueCount countDue(TableName table, long seconds) throws IOException;
 }

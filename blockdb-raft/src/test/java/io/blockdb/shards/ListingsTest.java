@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
@@ -17,6 +19,7 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.service.ActivityReader;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
 import io.blockdb.testing.Seed;
@@ -209,6 +212,32 @@ final class ListingsTest extends WithThreeShards {
         assertEquals(DiffTotals.NONE, diff.ask(older, DiffQuery.of(TABLE)).totals());
         DiffTotals unknown = diff.ask(older, DiffQuery.of(TABLE).where("n > 1")).totals();
         assertEquals(-1, DiffTotals.NONE.withGaps(5, List.of()).plus(unknown).compared());
+    }
+
+    @Test
+    void anOlderMemberIsNeverAskedWithoutAFilterThatItDoesNotKnow() throws IOException {
+        ActivityReader.Part part = new ActivityReader.Part(0, new ActivityPage(List.of(), 0, 0, 0, DiffTotals.NONE));
+        DiffPage page = new DiffPage(List.of(), DiffTotals.NONE, null, 9);
+        Source older = Calls.proxy(Source.class, (proxy, method, arguments) -> switch (method.getName()) {
+            case "activity" -> part;
+            case "diffWithGaps" -> page;
+            case "diff" -> Source.BasicDiff.of(page);
+            default -> throw new NotServedException("the member does not serve " + method.getName());
+        });
+        Cut cut = shards.reads.cut();
+        ActivityQuery known = ActivityQuery.all().table(TABLE).by("ann").where("n > 1");
+        assertEquals(part, CrossShardReads.activity(older, cut, cut, known, 1));
+        for (ActivityQuery query : List.of(
+                known.reference("T-1"),
+                known.keyContains("k"),
+                known.changedField("n"),
+                known.scope(ActivityQuery.Scope.ALL))) {
+            assertThrows(NotServedException.class, () -> CrossShardReads.activity(older, cut, cut, query, 1));
+        }
+        CrossShardDiff diff = new CrossShardDiff(null, null, new DatedCut(cut, 0));
+        assertThrows(
+                NotServedException.class,
+                () -> diff.ask(older, DiffQuery.of(TABLE).changedField("n")));
     }
 
     @Test

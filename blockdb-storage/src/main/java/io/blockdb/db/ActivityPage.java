@@ -3,6 +3,7 @@ package io.blockdb.db;
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,7 @@ public record ActivityPage(List<Row> rows, long examined, long remaining, long r
      * @param sequence that of the entry. For an erasure, the event has that of the erased value
      * @param table that of the record
      * @param change it has one event
-     * @param reason that of an erasure, if the caller may see it; otherwise null
+     * @param reason that of an erasure, if the caller may see it. For an entry of a system table, its description. Otherwise null
      */
     public record Row(
             String ledger,
@@ -40,6 +41,14 @@ public record ActivityPage(List<Row> rows, long examined, long remaining, long r
         /** Who did it, and when. */
         public RecordChange.Event event() {
             return change.events().get(0);
+        }
+
+        /** @param names of principals, by the authors as the ledger has them */
+        public ActivityEntry toEntry(Map<String, String> names) {
+            String name = names.get(event().author());
+            return table.isSystem()
+                    ? new ActivityEntry(ledger, sequence, table, change, name, null, reason)
+                    : new ActivityEntry(ledger, sequence, table, change, name, reason, null);
         }
 
         /** About how much memory it takes. */

@@ -5,10 +5,12 @@ import io.blockdb.base.Internal;
 import io.blockdb.db.RecordChange.Event;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.RecordChange.Value;
+import io.blockdb.db.find.ChangedField;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 @Internal
 public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
     private final DiffQuery query;
+    private final @Nullable ChangedField field;
     private final long fromTime;
     private final long toTime;
     private final List<LazyEvent> events = new ArrayList<>();
@@ -61,6 +64,11 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
 
         /** Reads its block and its value. */
         Value value() throws IOException;
+
+        /** Its value, to see whether a field has changed; null if it cannot be read. */
+        default byte @Nullable [] bytesToCompare() throws IOException {
+            return value().bytes();
+        }
     }
 
     /** An event whose block is read only if it is needed. */
@@ -72,6 +80,7 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
     /** The two times decide what has expired. */
     public ChangeBuilder(DiffQuery query, long fromTime, long toTime) {
         this.query = query;
+        this.field = query.changedField().isEmpty() ? null : ChangedField.parse(query.changedField());
         this.fromTime = fromTime;
         this.toTime = toTime;
         this.meetsConditions = query.where().isBlank();
@@ -91,7 +100,7 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         }
         if (erasure != null) {
             afterErased |= after != null && after.sequence() == revision.sequence();
-            note(Kind.ERASED, erasure);
+            note(Kind.ERASED, erasure, null);
         }
     }
 
@@ -111,12 +120,12 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
                         ? expiry <= toTime
                         : !newer.isDelete()
                                 && expiry <= newer.written(Kind.ADDED).get().timestamp());
-        noteNewer(present && !expired ? Kind.CHANGED : Kind.ADDED);
+        noteNewer(present && !expired ? Kind.CHANGED : Kind.ADDED, revision);
         if (!present) {
             return;
         }
         if (expired) {
-            note(Kind.EXPIRED, () -> new Event(Kind.EXPIRED, sequence, expiry, ""));
+            note(Kind.EXPIRED, () -> new Event(Kind.EXPIRED, sequence, expiry, ""), revision);
         }
         if (newer == null && !expired) {
             after = revision;
@@ -128,15 +137,16 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         meetsConditions |= !query.where().isBlank() && revision.matches();
     }
 
-    private void noteNewer(Kind ofPut) throws IOException {
+    private void noteNewer(Kind ofPut, @Nullable R older) throws IOException {
         R revision = newer;
         if (revision != null) {
             Kind kind = revision.isDelete() ? Kind.DELETED : ofPut;
-            note(kind, revision.written(kind));
+            note(kind, revision.written(kind), older);
         }
     }
 
-    private void note(Kind kind, LazyEvent event) throws IOException {
+    /** @param older the revision before the event, if it is known */
+    private void note(Kind kind, LazyEvent event, @Nullable R older) throws IOException {
         if (last == null && kind != Kind.ERASED) {
             last = kind;
         }
@@ -144,19 +154,35 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
             events.add(event);
         }
         if (!hasWantedEvent && query.wants(kind)) {
-            hasWantedEvent = query.authors().isEmpty()
-                    || query.authors().stream()
-                            .anyMatch(Author.parse(event.get().author())::matches);
+            hasWantedEvent = hasWantedAuthor(event) && changesField(kind, older);
         }
+    }
+
+    private boolean hasWantedAuthor(LazyEvent event) throws IOException {
+        return query.authors().isEmpty()
+                || query.authors().stream().anyMatch(Author.parse(event.get().author())::matches);
+    }
+
+    private boolean changesField(Kind kind, @Nullable R older) throws IOException {
+        if (field == null) {
+            return true;
+        }
+        if (kind == Kind.ADDED || kind == Kind.ERASED) {
+            return false;
+        }
+        byte[] lost = older == null ? null : older.bytesToCompare();
+        return kind == Kind.CHANGED
+                ? field.differs(lost, Objects.requireNonNull(newer).bytesToCompare())
+                : field.isIn(lost);
     }
 
     /** Ends the revisions. Returns whether the query lists the record. */
     public boolean end() throws IOException {
-        noteNewer(Kind.ADDED);
+        noteNewer(Kind.ADDED, null);
         return hasWantedEvent && meetsConditions;
     }
 
-    /** Whether the record has an event of the query's kinds and authors, after {@link #end}. */
+    /** Whether the record has an event of the query's kinds, authors and field, after {@link #end}. */
     boolean hasWantedEvent() {
         return hasWantedEvent;
     }

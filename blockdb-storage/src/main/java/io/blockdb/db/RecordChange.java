@@ -1,9 +1,15 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Author;
+import io.blockdb.base.KeyText;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +78,18 @@ public record RecordChange(
      * @param timestamp when it has happened
      * @param author who did it, as the ledger has it; empty for an expiry
      */
-    public record Event(Kind kind, long sequence, long timestamp, String author) {}
+    public record Event(Kind kind, long sequence, long timestamp, String author) {
+        /** When it has happened. */
+        public Instant time() {
+            return Instant.EPOCH.plus(timestamp, ChronoUnit.MICROS);
+        }
+
+        @Override
+        public String toString() {
+            return kind + " " + time()
+                    + (author.isEmpty() ? "" : " by " + Author.parse(author).describe(null)) + ", entry " + sequence;
+        }
+    }
 
     /**
      * A value of the record.
@@ -94,7 +111,23 @@ public record RecordChange(
             long expiresAt,
             long erasureSequence,
             int length,
-            byte @Nullable [] bytes) {}
+            byte @Nullable [] bytes) {
+        /** The time of its block. */
+        public Instant time() {
+            return Instant.EPOCH.plus(timestamp, ChronoUnit.MICROS);
+        }
+
+        /** When it expires; empty if never. */
+        public Optional<Instant> expiry() {
+            return expiresAt == 0 ? Optional.empty() : Optional.of(Instant.EPOCH.plus(expiresAt, ChronoUnit.MICROS));
+        }
+
+        /** The beginning of the value, for people. */
+        @Override
+        public String toString() {
+            return bytes != null ? KeyText.of(bytes) : erasureSequence >= 0 ? "(erased)" : "(" + length + " bytes)";
+        }
+    }
 
     /** As {@link FieldChange#between}, for {@link #before} and {@link #after}. */
     public @Nullable List<FieldChange> fields() {
@@ -104,5 +137,21 @@ public record RecordChange(
     /** Those of {@link #before}, {@link #previous} and {@link #after} that are there. */
     public List<Value> values() {
         return Stream.of(before, previous, after).filter(Objects::nonNull).toList();
+    }
+
+    /** The net effect for people, such as {@code changed 'INV-1': amount 120 -> 1200}. */
+    @Override
+    public String toString() {
+        List<FieldChange> fields = fields();
+        String what = fields == null || fields.isEmpty()
+                ? Stream.of(before, after)
+                        .filter(Objects::nonNull)
+                        .map(Value::toString)
+                        .collect(Collectors.joining(" -> "))
+                : fields.stream()
+                        .map(each -> each.field() + " " + Objects.toString(each.before(), "(absent)") + " -> "
+                                + Objects.toString(each.after(), "(absent)"))
+                        .collect(Collectors.joining(", "));
+        return kind + " " + KeyText.of(key) + (what.isEmpty() ? "" : ": " + what);
     }
 }

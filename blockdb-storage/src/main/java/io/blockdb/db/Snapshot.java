@@ -3,9 +3,11 @@ package io.blockdb.db;
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.diff.ActivityScan;
+import io.blockdb.db.diff.AuthorSearch;
 import io.blockdb.db.diff.DiffBound;
 import io.blockdb.db.diff.DiffExecution;
 import io.blockdb.db.diff.LargeValues;
+import io.blockdb.db.diff.SnapshotActivity;
 import io.blockdb.db.erasure.RetentionReader;
 import io.blockdb.db.find.execution.FieldIndexes;
 import io.blockdb.db.find.execution.QueryExecution;
@@ -13,6 +15,7 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.RulesTable;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.PrincipalReader;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.db.state.ReadViewFactory;
 import java.io.IOException;
@@ -239,9 +242,18 @@ public final class Snapshot {
      * @throws IllegalArgumentException if it is later than this one, or of another database
      */
     public DiffPage diff(@Nullable Snapshot from, DiffQuery query) throws IOException {
-        if (from != null && !from.view.state().equals(view.state())) {
-            throw new IllegalArgumentException("the two snapshots are not of the same open database");
-        }
+        AuthorSearch author = AuthorSearch.resolve(query.authors(), () -> PrincipalReader.list(view), id -> true);
+        return diffByIds(from, query.by(author.authors()));
+    }
+
+    /**
+     * The same without looking up names, which not every caller of a server may do.
+     *
+     * @hidden
+     */
+    @Internal
+    public DiffPage diffByIds(@Nullable Snapshot from, DiffQuery query) throws IOException {
+        requireSameDatabase(from);
         DiffPage page = diff(from == null ? DiffBound.BEGINNING : from.bound(Map.of()), bound(Map.of()), query);
         return LargeValues.load(
                 page,
@@ -274,7 +286,28 @@ public final class Snapshot {
     }
 
     /**
-     * A page of the activity after an earlier snapshot, up to this one.
+     * A page of who did what after an earlier snapshot, up to this one, the newest entry first.
+     *
+     * @param from null to begin before the first entry
+     * @param cursor null for the first page, and then {@link Activity#cursor}. It keeps the period, also in a later snapshot
+     * @throws IllegalArgumentException if the other snapshot or the cursor is later than this one, or of another database
+     */
+    public Activity activity(@Nullable Snapshot from, ActivityQuery query, @Nullable String cursor) throws IOException {
+        requireSameDatabase(from);
+        SnapshotActivity activity = new SnapshotActivity(view, moment.blocks());
+        return cursor == null
+                ? activity.since(from == null ? 0 : from.sequence(), query)
+                : activity.after(cursor, query);
+    }
+
+    private void requireSameDatabase(@Nullable Snapshot other) {
+        if (other != null && !other.view.state().equals(view.state())) {
+            throw new IllegalArgumentException("the two snapshots are not of the same open database");
+        }
+    }
+
+    /**
+     * The same without looking up names.
      *
      * @param remaining as in the page before; {@link Long#MAX_VALUE} for the first one
      * @hidden

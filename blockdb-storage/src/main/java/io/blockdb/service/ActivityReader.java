@@ -3,6 +3,8 @@ package io.blockdb.service;
 import io.blockdb.db.ActivityPage;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffTotals;
+import io.blockdb.db.diff.AuthorSearch;
+import io.blockdb.db.diff.SearchSummary;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,7 +55,9 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
         ActivityQuery query = request.query();
         String owner = LocalStore.ledgerOf(first.database());
         Position at = request.cursor() == null ? begin(request) : parse(request.cursor(), owner);
-        ActivityQuery share = query.by(AuthorNames.withIds(query.authors(), first, named))
+        AuthorSearch author =
+                AuthorSearch.resolve(query.authors(), () -> first.principals().list(), named);
+        ActivityQuery share = query.by(author.authors())
                 .limit(Math.min(query.limit(), SHARE_MIN + 2 * query.limit() / at.remaining.size()));
         List<Source> sources = ledgers.pages(at.from, at.to, share, at.remaining).stream()
                 .map(Source::new)
@@ -66,7 +70,8 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 page,
                 AuthorNames.of(
                         page.rows().stream().map(ActivityPage.Row::change).toList(), first, named),
-                page.remaining() == 0 ? null : owner + "_" + at.from + "_" + at.to + "_" + remaining);
+                page.remaining() == 0 ? null : owner + "_" + at.from + "_" + at.to + "_" + remaining,
+                new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings()));
     }
 
     private Position begin(ActivityRequest request) throws IOException {

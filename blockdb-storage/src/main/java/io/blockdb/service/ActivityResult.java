@@ -1,5 +1,6 @@
 package io.blockdb.service;
 
+import io.blockdb.db.Activity;
 import io.blockdb.db.ActivityPage;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -10,8 +11,20 @@ import org.jspecify.annotations.Nullable;
  * @param page the entries
  * @param names as in {@link DiffResult#names}
  * @param cursor where the next page begins; null if this is the last one
+ * @param notes what was searched, and what could not be
  */
 public record ActivityResult(
         ActivityPage page,
         Map<String, String> names,
-        @Nullable String cursor) {}
+        @Nullable String cursor,
+        SearchNotes notes) {
+    /** The page as programs get it. */
+    public Activity toActivity() {
+        return new Activity(
+                page.rows().stream().map(row -> row.toEntry(names)).toList(),
+                cursor,
+                page.gaps().gaps(),
+                notes.searched(),
+                notes.warnings());
+    }
+}

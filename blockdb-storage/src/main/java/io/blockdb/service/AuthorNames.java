@@ -1,9 +1,7 @@
 package io.blockdb.service;
 
-import io.blockdb.access.Principal;
 import io.blockdb.db.RecordChange;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -11,26 +9,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Translates between the ids and the names of those principals whose names a caller may see. */
+/** Looks up those names of principals that a caller may see. */
 final class AuthorNames {
     private AuthorNames() {}
-
-    /** The authors that were asked for, and after them the same with ids in place of names. */
-    static List<String> withIds(List<String> asked, Replica replica, Predicate<String> named) throws IOException {
-        List<String> authors = new ArrayList<>(asked);
-        List<Principal> principals =
-                authors.isEmpty() ? List.of() : replica.principals().list();
-        for (Principal principal : principals) {
-            for (String wanted : asked) {
-                // The name of a principal also stands for its id before an end user, as in web-shop/ann.
-                if ((wanted + "/").startsWith(principal.name() + "/") && named.test(principal.id())) {
-                    authors.add(
-                            principal.id() + wanted.substring(principal.name().length()));
-                }
-            }
-        }
-        return authors;
-    }
 
     /** For each author of some changes, the name of its principal. */
     static Map<String, String> of(List<RecordChange> changes, Replica replica, Predicate<String> named)

@@ -1,10 +1,11 @@
 package io.blockdb.service;
 
 import io.blockdb.access.Principal;
-import io.blockdb.base.Author;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.RecordChange;
+import io.blockdb.db.diff.AuthorSearch;
+import io.blockdb.db.diff.SearchSummary;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +20,13 @@ import org.jspecify.annotations.Nullable;
  * @param to where it ends
  * @param page the changes
  * @param names for each author of the page as the ledger has it, the name of its principal, if the caller may see it
+ * @param notes what was searched, and what could not be
  */
-public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Map<String, String> names) {
+public record DiffResult(
+        @Nullable DatedCut from, DatedCut to, DiffPage page, Map<String, String> names, SearchNotes notes) {
     /** Computes a page. */
     public interface Pages {
-        /** The page of a query whose authors are as the ledger has them. */
+        /** The page of a query. */
         DiffPage read(DiffQuery query) throws IOException;
     }
 
@@ -31,7 +34,7 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
      * Reads a page, and translates between the ids and the names of principals.
      *
      * @param named whether the caller may see the name of an author's principal
-     * @throws IllegalArgumentException if an empty result may only mean that the author's name is misspelt or hidden
+     * @throws IllegalArgumentException if an empty result only means that an end user was taken for a principal's id
      */
     public static DiffResult read(
             @Nullable DatedCut from,
@@ -41,20 +44,10 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
             Predicate<String> named,
             Pages pages)
             throws IOException {
-        List<String> authors = AuthorNames.withIds(query.authors(), replica, named);
+        AuthorSearch author =
+                AuthorSearch.resolve(query.authors(), () -> replica.principals().list(), named);
+        List<String> authors = author.authors();
         DiffPage page = pages.read(query.by(authors));
-        // A program may record any text as the author, so only an empty result shows that a name is wrong.
-        if (!authors.isEmpty()
-                && !replica.principals().list().isEmpty()
-                && authors.stream()
-                        .map(author -> Author.parse(author).principal())
-                        .noneMatch(id -> id.isEmpty() || Principal.isId(id))
-                && query.position() == null
-                && findsNothing(page, query, pages)) {
-            throw new IllegalArgumentException("the author '" + authors.get(0)
-                    + "' is no name that you may see, and no such change records this text as its author or"
-                    + " end user: check the spelling, or give the id of 16 lowercase hex digits");
-        }
         if (authors.size() == 1
                 && Principal.isId(authors.get(0))
                 && query.position() == null
@@ -62,7 +55,23 @@ public record DiffResult(@Nullable DatedCut from, DatedCut to, DiffPage page, Ma
                 && findsNothing(page, query, pages)) {
             refuseEndUser(query.by("/" + authors.get(0)), pages);
         }
-        return new DiffResult(from, to, page, AuthorNames.of(page.changes(), replica, named));
+        return new DiffResult(
+                from,
+                to,
+                page,
+                AuthorNames.of(page.changes(), replica, named),
+                new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings()));
+    }
+
+    /**
+     * Turns the warnings into an error if this is the first page and all pages are empty.
+     *
+     * @param pages reads the further pages
+     */
+    public void refuseIfEmptyWithWarnings(DiffQuery query, Pages pages) throws IOException {
+        if (!notes.warnings().isEmpty() && query.position() == null && findsNothing(page, query, pages)) {
+            throw new IllegalArgumentException(String.join(" ", notes.warnings()));
+        }
     }
 
     /** An id never finds an end user, or a program could pass for a principal. But the caller may have meant one. */

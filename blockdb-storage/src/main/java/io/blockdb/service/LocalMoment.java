@@ -146,7 +146,7 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPre
                 query,
                 replica,
                 named,
-                asked -> snapshot.diff(start, asked));
+                asked -> snapshot.diffByIds(start, asked));
     }
 
     private @Nullable Snapshot start(ReadPoint from) throws IOException {

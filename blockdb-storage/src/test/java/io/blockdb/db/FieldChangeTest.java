@@ -47,4 +47,30 @@ class FieldChangeTest {
             assertNull(between("{}", value));
         }
     }
+
+    private static List<String> elements(Object before, Object after) {
+        return between("{'a':" + before + "}", "{'a':" + after + "}").get(0).elements().stream()
+                .map(each -> (each.field() + " " + each.before() + " " + each.after()).replace('"', '\''))
+                .toList();
+    }
+
+    @Test
+    void arraysAreComparedAsLists() {
+        assertEquals(List.of("a[1] {'n':1} null"), elements("[{'n':1},{'n':2},{'n':3}]", "[{'n':2},{'n':3}]"));
+        assertEquals(
+                List.of("a[1] 0 null", "a[2].n 2 2.0", "a[4] null 4"),
+                elements("[0,1,{'m':1,'n':2},3]", "[1,{'m':1,'n':2.0},3,4]"));
+        assertEquals(List.of("a[1] 1 null", "a[2] null 1"), elements("[1,2]", "[2,1]"));
+        assertEquals(List.of("a[1] 1 null", "a[2] 2 null", "a[1] null 3"), elements("[1,2]", "[3]"));
+        assertEquals(List.of("a[2] null 1"), elements("[1]", "[1,1]"));
+        assertEquals(List.of(), elements("[1]", "1"));
+    }
+
+    @Test
+    void longArraysStayWholeIfTheyDifferTooMuch() {
+        List<Integer> numbers = IntStream.range(0, 15_000).boxed().toList();
+        assertEquals(List.of("a[1] 0 null"), elements(numbers, numbers.subList(1, 15_000)));
+        assertEquals(List.of(), elements(numbers, numbers.subList(1, 14_999)));
+        assertEquals(List.of(), elements(numbers, "[]"));
+    }
 }

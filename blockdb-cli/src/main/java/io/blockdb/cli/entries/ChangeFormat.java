@@ -66,9 +66,20 @@ record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) 
         }
         return format == OutputFormat.CSV
                 ? fields.stream().map(FieldChange::field).collect(Collectors.joining(", "))
-                : fields.stream()
-                        .map(field -> object("field", field.field(), "before", field.before(), "after", field.after()))
-                        .toList();
+                : fields.stream().map(ChangeFormat::withElements).toList();
+    }
+
+    private static Map<String, @Nullable Object> withElements(FieldChange field) {
+        Map<String, @Nullable Object> object = sides(field);
+        List<FieldChange> elements = field.elements();
+        if (!elements.isEmpty()) {
+            object.put("elements", elements.stream().map(ChangeFormat::sides).toList());
+        }
+        return object;
+    }
+
+    private static Map<String, @Nullable Object> sides(FieldChange field) {
+        return object("field", field.field(), "before", field.before(), "after", field.after());
     }
 
     static Map<String, @Nullable Object> object(@Nullable Object... namesAndValues) {
@@ -134,7 +145,10 @@ record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) 
             lines("", text(before), text(after));
         } else {
             for (FieldChange field : fields) {
-                lines(field.field() + ": ", field.before(), field.after());
+                List<FieldChange> elements = field.elements();
+                for (FieldChange part : elements.isEmpty() ? List.of(field) : elements) {
+                    lines(part.field() + ": ", part.before(), part.after());
+                }
             }
         }
         if (before != null && after != null && before.expiresAt() != after.expiresAt()) {

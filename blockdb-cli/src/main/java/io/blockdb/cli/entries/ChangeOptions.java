@@ -33,6 +33,12 @@ final class ChangeOptions {
             description = "Only changes from or to such a value, as for 'find'.")
     private String where = "";
 
+    @Option(
+            names = "--changed-field",
+            paramLabel = "FIELD",
+            description = "Only changes of this field, and deletes of a value that has it.")
+    private String changedField = "";
+
     @Option(names = "--keys-only", description = "Leave the values out.")
     private boolean keysOnly;
 
@@ -49,6 +55,7 @@ final class ChangeOptions {
                         .toArray(RecordChange.Kind[]::new));
         query = author == null ? query : parse("--author", author, query::by);
         query = parse("--where", where, query::where);
+        query = parse("--changed-field", changedField, query::changedField);
         return keysOnly ? query.keysOnly() : query;
     }
 

@@ -6,6 +6,7 @@ import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.PeriodOptions;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.options.UnknownTable;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.trust.CheckedDiff;
@@ -22,6 +23,7 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.SearchNotes;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -44,13 +46,15 @@ import picocli.CommandLine.Option;
             "A moment is the height of a block, a time, or the end of a date in UTC. So --from 2026-03-31 shows",
             "what has happened after March. A record that was changed and changed back is listed too.",
             "Exit code 1: --where met a value of another type, or a field that no value has. Or --sum found",
-            "only unreadable values and zeros. Exit code 3: the table does not exist.",
+            "only unreadable values and zeros. Or the list is empty, and you may not look up the author's name.",
+            "Exit code 3: the table does not exist.",
             "",
             "Examples:",
             "  blockdb-cli diff --table payments --from 2026-03-31",
             "  blockdb-cli diff --table payments --kind changed,deleted --author ada --output csv",
             "  blockdb-cli diff --table payments --from 2026-03-31 --fields '*' --for-spreadsheet",
             "  blockdb-cli diff --table payments --from 2026-03-31 --where 'total > 1000' --sum total",
+            "  blockdb-cli diff --table payments --from 2026-03-31 --changed-field total",
             "  blockdb-cli diff --table payments --prefix 2026-03/ --from 2026-03-31 --proved"
         })
 public final class DiffCommand extends BaseCommand {
@@ -114,29 +118,44 @@ public final class DiffCommand extends BaseCommand {
         SingleShardGuard.note(db, query.table(), messages());
         Moment end = db.read(period.end().point());
         ReadPoint start = first == null ? null : first.point();
-        DiffTotals totals = pages(
+        Listing listing = pages(
                 end, start, query, (change, names) -> printer.add(change, names, between(end, change, printer)::get));
+        DiffTotals totals = listing.totals();
         if (query.output() != DiffQuery.Content.TOTALS && !totals.gaps().isEmpty()) {
             // The pages of a list may count a value twice.
-            DiffTotals exact = pages(end, start, query.totals(""), (change, names) -> {});
+            DiffTotals exact =
+                    pages(end, start, query.totals(""), (change, names) -> {}).totals();
             totals = totals.withGaps(exact.compared(), exact.gaps());
         }
         UnknownTable.refuse(db, query.table());
-        return exitCode(printer.end(totals));
+        DiffTotals all = printer.end(totals);
+        return explain(messages(), listing.notes(), all.counts().equals(DiffTotals.NONE.counts()), all);
     }
+
+    /** Says what could not be searched, and for an empty list what was. Returns the exit code. */
+    static int explain(ErrorOutput messages, SearchNotes notes, boolean empty, DiffTotals totals) {
+        if (empty && !notes.searched().isEmpty()) {
+            messages.note(notes.searched() + " If you expected more, check the spelling and the case.");
+        }
+        notes.warnings().forEach(messages::warning);
+        return empty && !notes.warnings().isEmpty() ? ExitCode.NO : exitCode(totals);
+    }
+
+    private record Listing(DiffTotals totals, SearchNotes notes) {}
 
     private interface ChangeHandler {
         void accept(RecordChange change, Map<String, String> names) throws IOException;
     }
 
-    private DiffTotals pages(Moment end, @Nullable ReadPoint first, DiffQuery query, ChangeHandler handler)
+    private Listing pages(Moment end, @Nullable ReadPoint first, DiffQuery query, ChangeHandler handler)
             throws IOException {
         DiffTotals totals = DiffTotals.NONE;
         ReadPoint start = first;
         byte[] next = null;
+        DiffResult result;
         do {
             session().cancellation().check();
-            DiffResult result = end.diff(start, query.limit(Query.LIMIT_MAX).after(next));
+            result = end.diff(start, query.limit(Query.LIMIT_MAX).after(next));
             for (RecordChange change : result.page().changes()) {
                 handler.accept(change, result.names());
             }
@@ -144,7 +163,7 @@ public final class DiffCommand extends BaseCommand {
             start = result.start();
             next = result.page().next();
         } while (next != null);
-        return totals;
+        return new Listing(totals, result.notes());
     }
 
     /** The values that the printer needs and the change lacks, by their sequences. */
@@ -168,7 +187,7 @@ public final class DiffCommand extends BaseCommand {
     }
 
     /** A field that some records lack is usual. One that cannot be compared, or that none has, makes the answer worthless. */
-    static int exitCode(DiffTotals totals) {
+    private static int exitCode(DiffTotals totals) {
         boolean emptySum = totals.sums().stream()
                 .anyMatch(sum -> sum.unreadable() > 0
                         && sum.before().signum() == 0

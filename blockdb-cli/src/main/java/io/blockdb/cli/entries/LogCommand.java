@@ -17,6 +17,7 @@ import io.blockdb.db.Hits;
 import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Moment;
+import io.blockdb.service.SearchNotes;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
@@ -36,10 +37,14 @@ import picocli.CommandLine.Option;
             "",
             "A moment is the height of a block, a time, or the end of a date in UTC. Nothing proves that the",
             "list is complete. 'history' shows more of a record, and 'receipt --sequence' proves an entry.",
-            "Exit code 1: --where met a value of another type, or a field that no value has.",
+            "Exit code 1: --where met a value of another type, or a field that no value has. Or the list is",
+            "empty, and your role did not allow all of the search.",
             "",
             "Examples:",
             "  blockdb-cli log --author ann --from 2026-12-13 --to 2026-12-20",
+            "  blockdb-cli log --reference T-874",
+            "  blockdb-cli log --key-contains INV-2185 --changed-field amount",
+            "  blockdb-cli log --scope admin",
             "  blockdb-cli log --from 2026-03-31 --where 'date starts with \"2026-03\"' --for-spreadsheet",
             "  blockdb-cli log --table payments --kind deleted,erased"
         })
@@ -57,6 +62,21 @@ public final class LogCommand extends BaseCommand {
 
     @Mixin
     private ChangeOptions changes;
+
+    @Option(
+            names = "--reference",
+            paramLabel = "TEXT",
+            description = "Only what was done under this reference, such as a ticket.")
+    private String reference = "";
+
+    @Option(names = "--key-contains", paramLabel = "TEXT", description = "Only keys that contain this, in any case.")
+    private String keyContains = "";
+
+    @Option(
+            names = "--scope",
+            paramLabel = "SCOPE",
+            description = "records (default); admin for changes of rights, rules, retention, holds and keys; or all.")
+    private String scope = "records";
 
     @Option(
             names = "--limit",
@@ -87,7 +107,10 @@ public final class LogCommand extends BaseCommand {
         resume = null;
         Runtime.getRuntime().addShutdownHook(atExit);
         try {
-            ActivityQuery query = ActivityQuery.of(only, filter);
+            ActivityQuery query = ActivityQuery.of(only, filter)
+                    .reference(reference)
+                    .keyContains(keyContains)
+                    .scope(ChangeOptions.parse("--scope", scope, ActivityQuery.Scope::parse));
             out().alsoUnproved("complete");
             return database().reading(db -> list(db, only, query, new LogPrinter(session(), format(), query, fields)));
         } catch (IllegalArgumentException e) {
@@ -114,6 +137,7 @@ public final class LogCommand extends BaseCommand {
         long examined = 0;
         DiffTotals gaps = DiffTotals.NONE;
         String next = cursor;
+        SearchNotes notes;
         try (ProgressBar progress = new ProgressBar(session(), "Searching", true)) {
             do {
                 ActivityQuery rest = query.limit((int) Math.min(query.limit(), wanted - found));
@@ -130,6 +154,7 @@ public final class LogCommand extends BaseCommand {
                     printer.add(row, result.names());
                 }
                 next = result.cursor();
+                notes = result.notes();
                 if (printer.flush()) {
                     resume = next;
                 }
@@ -144,23 +169,23 @@ public final class LogCommand extends BaseCommand {
         }
         printer.end();
         resume = next;
-        summarize(query, found, gaps, db.spansShards() ? "up to " : "");
-        return DiffCommand.exitCode(gaps);
+        summarize(found, gaps, db.spansShards() ? "up to " : "");
+        boolean empty = found == 0 && cursor == null;
+        if (empty && notes.searched().isEmpty() && !query.authors().isEmpty()) {
+            messages()
+                    .warning(
+                            "this older server does not say whether you may look up the author: give a principal's id");
+        }
+        return DiffCommand.explain(messages(), notes, empty, gaps);
     }
 
-    private void summarize(ActivityQuery query, long found, DiffTotals gaps, String precision) {
+    private void summarize(long found, DiffTotals gaps, String precision) {
         for (Hits.Gap gap : gaps.gaps()) {
             GapWarnings.warn(
                     messages(),
                     gap,
                     gap.unknown() ? "value that was read" : null,
                     count -> precision + CountFormat.format(count, "value"));
-        }
-        if (found == 0 && cursor == null && !query.authors().isEmpty()) {
-            messages()
-                    .warning(
-                            "no such entry has the author '" + query.authors().get(0)
-                                    + "': check the spelling and the case. Only auditors and admins can name another principal; others give its id");
         }
         messages()
                 .note("found " + CountFormat.format(found, "entry")

@@ -5,12 +5,14 @@ import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.db.ActivityEntry;
 import io.blockdb.db.ActivityPage;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.RecordChange;
 import io.blockdb.text.Text;
 import java.io.IOException;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -36,38 +38,49 @@ final class LogPrinter {
             Column.bytes("after", ""),
             Column.text("before_state", ""),
             Column.text("after_state", ""),
-            new Column("fields", "", Column.Kind.OBJECT));
+            new Column("fields", "", Column.Kind.OBJECT),
+            Column.text("description", ""));
 
     private final ChangeFormat shown;
+
+    /** Whether CSV has a column for descriptions. A list of only records needs none. */
+    private final boolean describes;
+
     private final @Nullable FieldCsv csv;
     private final @Nullable Rows json;
 
     /** @param fields those with columns in CSV; empty for all */
     LogPrinter(CliSession session, OutputFormat format, ActivityQuery query, List<String> fields) {
         this.shown = new ChangeFormat(session, !query.keysOnly(), true);
-        this.csv = format == OutputFormat.CSV
-                ? new FieldCsv(
-                        shown, List.of("table", "ledger_id", "sequence_number", "before_sequence", "reason"), fields)
-                : null;
+        this.describes = query.scope() != ActivityQuery.Scope.RECORDS;
+        List<String> leading =
+                new ArrayList<>(List.of("table", "ledger_id", "sequence_number", "before_sequence", "reason"));
+        if (describes) {
+            leading.add("description");
+        }
+        this.csv = format == OutputFormat.CSV ? new FieldCsv(shown, leading, fields) : null;
         this.json = csv != null || format == OutputFormat.TABLE ? null : Rows.of(format, session, COLUMNS);
     }
 
     void add(ActivityPage.Row row, Map<String, String> names) throws IOException {
+        ActivityEntry entry = row.toEntry(names);
         RecordChange change = row.change();
         Long before = change.before() == null ? null : change.before().sequence();
         String heading = row.table() + " " + Text.shown(change.key());
         if (csv != null) {
-            csv.add(
-                    Arrays.<@Nullable Object>asList(row.table(), row.ledger(), row.sequence(), before, row.reason()),
-                    change,
-                    names);
+            List<@Nullable Object> cells = new ArrayList<>();
+            Collections.addAll(cells, row.table(), row.ledger(), row.sequence(), before, entry.reason());
+            if (describes) {
+                cells.add(entry.description());
+            }
+            csv.add(cells, change, names);
         } else if (json != null) {
             json.add(
                     row.table().toString(),
                     row.ledger(),
                     row.sequence(),
                     before,
-                    row.reason(),
+                    entry.reason(),
                     row.event().timestamp(),
                     row.event().author(),
                     names.get(row.event().author()),
@@ -77,10 +90,16 @@ final class LogPrinter {
                     shown.bytes(change.after()),
                     shown.state(change.before()),
                     shown.stateAfter(change),
-                    shown.fields(change, OutputFormat.JSON));
+                    shown.fields(change, OutputFormat.JSON),
+                    entry.description());
+        } else if (entry.description() != null) {
+            Output out = shown.session().out();
+            out.line(shown.session().style().strong(Text.printable(entry.description())));
+            out.line("@@ " + Text.printable(ChangeFormat.sentence(row.event(), names)));
+            out.line("");
         } else if (change.kind() == RecordChange.Kind.ERASED) {
             String reason =
-                    row.reason() == null ? "auditors see the reason" : "reason: " + Text.printable(row.reason());
+                    entry.reason() == null ? "auditors see the reason" : "reason: " + Text.printable(entry.reason());
             RecordChange.Event erasure = new RecordChange.Event(
                     change.kind(),
                     row.sequence(),

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityEntry;
 import io.blockdb.db.ActivityPage;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.Commit;
@@ -164,6 +165,36 @@ public abstract class StoreContract extends OldQueueContract {
         assertEquals(
                 List.of("0k01", "0k10", "0k11", "1k01", "1k10", "1k11"),
                 found.stream().sorted().toList());
+    }
+
+    private List<ActivityEntry> activity(ActivityQuery query) throws IOException {
+        ActivityRequest request = new ActivityRequest(null, ReadPoint.NOW, query, null);
+        return read(ReadPoint.NOW).activity(request, id -> true).toActivity().entries();
+    }
+
+    @Test
+    void filtersReachEveryShardAndAChangeOfRulesIsListedOnce() throws IOException {
+        TableName table = filled();
+        WriteBatch batch = new WriteBatch().onBehalfOf("ann", "T-874");
+        for (int i = 0; i < KEYS; i++) {
+            batch.put(table, bytes(key(i)), bytes("{\"m\":1,\"n\":" + (i + i % 2) + "}"));
+        }
+        Task.await(store().write(batch, Runnable::run));
+        store().define(new Operation.SetRule(table, "n > 0"), "ada");
+
+        ActivityQuery all = ActivityQuery.all().table(table);
+        assertEquals(KEYS, activity(all.reference("t-874")).size());
+        assertEquals(4, activity(all.keyContains("K1")).size());
+        assertEquals(KEYS / 2, activity(all.changedField("n").withoutValues()).size());
+        DiffResult diff = read(ReadPoint.NOW).diff(null, DiffQuery.of(table).changedField("n"));
+        assertEquals(KEYS / 2, diff.page().changes().size());
+        List<ActivityEntry> rules = activity(all.scope(ActivityQuery.Scope.ADMIN));
+        assertEquals(
+                List.of(
+                        "Set the rule of table " + table + " to 'n > 0'",
+                        "Defined table " + table + " as versioned and not erasable"),
+                rules.stream().map(ActivityEntry::description).toList());
+        assertEquals(author().id(), rules.get(0).author().principal());
     }
 
     private static @Nullable String text(@Nullable Entry entry) {

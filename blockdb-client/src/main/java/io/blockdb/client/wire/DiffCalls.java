@@ -16,6 +16,7 @@ import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.SearchNotes;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.LocalDate;
@@ -55,6 +56,7 @@ public final class DiffCalls {
                 .with("to_key", query.range().to())
                 .with("kind", joined(query.kinds()))
                 .with("where", unlessEmpty(query.where()))
+                .with("changed_field", unlessEmpty(query.changedField()))
                 .with("keys_only", query.output() == DiffQuery.Content.KEYS)
                 .with("count", totals)
                 .with("sum", totals ? unlessEmpty(query.sum()) : null)
@@ -80,6 +82,10 @@ public final class DiffCalls {
                         "author",
                         query.authors().isEmpty() ? null : query.authors().get(0))
                 .with("where", unlessEmpty(query.where()))
+                .with("changed_field", unlessEmpty(query.changedField()))
+                .with("reference", unlessEmpty(query.reference()))
+                .with("key_contains", unlessEmpty(query.keyContains()))
+                .with("scope", query.scope() == ActivityQuery.Scope.RECORDS ? null : query.scope())
                 .with("keys_only", query.keysOnly())
                 .with("limit", usualLength ? null : Math.min(query.limit(), PagedQuery.PAGE_MAX))
                 .with("cursor", asked.cursor())
@@ -99,14 +105,24 @@ public final class DiffCalls {
                         row.count("sequence_number"),
                         TableName.of(row.text("table")),
                         change(row),
-                        row.has("reason") ? row.text("reason") : null));
+                        row.has("reason")
+                                ? row.text("reason")
+                                : row.has("description") ? row.text("description") : null));
         DiffTotals gaps = DiffTotals.NONE.withGaps(
                 answer.number("compared", 0), answer.objectsIfAny("gaps", PagedQuery.Page::gap));
         return new ActivityResult(
                 new ActivityPage(
                         rows, answer.count("examined"), answer.count("remaining"), answer.number("reached", -1), gaps),
                 names,
-                next);
+                next,
+                notes(answer));
+    }
+
+    private static SearchNotes notes(ResponseFields answer) throws IOException {
+        return new SearchNotes(
+                List.of(),
+                answer.has("searched") ? answer.text("searched") : "",
+                answer.has("warnings") ? answer.items("warnings", String.class) : List.of());
     }
 
     private static @Nullable Object start(@Nullable ReadPoint from) {
@@ -136,7 +152,11 @@ public final class DiffCalls {
                 next,
                 answer.count("examined"));
         return new DiffResult(
-                answer.has("from") ? moment(answer.object("from")) : null, moment(answer.object("to")), page, names);
+                answer.has("from") ? moment(answer.object("from")) : null,
+                moment(answer.object("to")),
+                page,
+                names,
+                notes(answer));
     }
 
     private static DatedCut moment(ResponseFields moment) throws IOException {

@@ -2,6 +2,7 @@ package io.blockdb.server.security;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
@@ -171,7 +172,8 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
         if (!caller.mayAudit()
                 || query.table().isSystem()
                 || !query.where().isBlank()
-                || !query.sum().isEmpty()) {
+                || !query.sum().isEmpty()
+                || !query.changedField().isEmpty()) {
             caller.requireRead(query.table());
         }
         guard.logRead("diff", query.table(), query.range());
@@ -181,25 +183,31 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
 
     /**
      * A reader gets the entries of its tables. An auditor gets all others too, without their values. The reason of an erasure is
-     * a value of {@code _erasures}, so it needs the right to read that table.
+     * a value of {@code _erasures}, so it needs the right to read that table. Changes of rights and rules are such values too.
      */
     @Override
     public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
 
+        List<String> warnings = new ArrayList<>();
+        ActivityQuery query = withAllowedScope(request.query(), warnings);
         ReceiptRights rights = caller.receiptRights();
         List<TableName> readable = caller.isAdmin() || rights.readsAll() ? null : rights.reads();
-        List<TableName> tables = request.query().tables();
+        List<TableName> tables = query.tables();
         if (tables == null) {
             tables = caller.mayAudit() ? null : readable;
             if (tables != null && tables.isEmpty()) {
                 throw new ForbiddenException("the list of activity requires the role reader, auditor or admin");
             }
-            if (readable != null
-                    && readable.isEmpty()
-                    && !request.query().where().isBlank()) {
-                throw new ForbiddenException("a condition reads values, which requires the role reader or admin");
+            if (readable != null && query.comparesValues()) {
+                if (readable.isEmpty()) {
+                    throw new ForbiddenException(
+                            "a condition or a changed field reads values, which requires the role reader or admin");
+                }
+                if (tables == null) {
+                    warnings.add("Only the tables that you may read were searched, because a filter reads values.");
+                }
             }
-        } else if (!caller.mayAudit() || !request.query().where().isBlank()) {
+        } else if (!caller.mayAudit() || query.comparesValues()) {
             tables.forEach(caller::requireRead);
         }
         if (tables == null) {
@@ -208,20 +216,29 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
             tables.forEach(table -> guard.logRead("activity", table, KeyRange.all()));
         }
         ActivityResult result = moment.activity(
-                new ActivityRequest(
-                        request.from(), request.to(), request.query().within(tables, readable), request.cursor()),
+                new ActivityRequest(request.from(), request.to(), query.within(tables, readable), request.cursor()),
                 named.and(id -> mayName(caller, id)));
-        return caller.mayRead(ReceiptRights.ERASURES) ? result : withoutReasons(result);
+        ActivityPage page = caller.mayRead(ReceiptRights.ERASURES) ? result.page() : withoutReasons(result.page());
+        return new ActivityResult(
+                page, result.names(), result.cursor(), result.notes().with(warnings));
     }
 
-    private static ActivityResult withoutReasons(ActivityResult result) {
-        ActivityPage page = result.page();
+    /** @param warnings takes a sentence if the scope is narrowed */
+    private ActivityQuery withAllowedScope(ActivityQuery query, List<String> warnings) {
+        if (caller.mayAudit() || query.scope() == ActivityQuery.Scope.RECORDS) {
+            return query;
+        }
+        if (query.scope() == ActivityQuery.Scope.ADMIN) {
+            throw new ForbiddenException("the list of changes of rights and rules requires the role auditor or admin");
+        }
+        warnings.add("Changes of rights and rules were not searched, because only auditors and admins may see them.");
+        return query.scope(ActivityQuery.Scope.RECORDS);
+    }
+
+    private static ActivityPage withoutReasons(ActivityPage page) {
         List<ActivityPage.Row> rows = page.rows().stream()
                 .map(row -> new ActivityPage.Row(row.ledger(), row.sequence(), row.table(), row.change(), null))
                 .toList();
-        return new ActivityResult(
-                new ActivityPage(rows, page.examined(), page.remaining(), page.reached(), page.gaps()),
-                result.names(),
-                result.cursor());
+        return new ActivityPage(rows, page.examined(), page.remaining(), page.reached(), page.gaps());
     }
 }

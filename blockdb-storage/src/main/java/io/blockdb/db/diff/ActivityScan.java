@@ -1,6 +1,7 @@
 package io.blockdb.db.diff;
 
-import io.blockdb.base.Author;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import io.blockdb.db.ActivityPage;
@@ -9,6 +10,7 @@ import io.blockdb.db.ChangeFilter;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.RecordChange.Kind;
+import io.blockdb.db.find.ChangedField;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.state.BlockInfoCache;
@@ -24,6 +26,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +46,7 @@ public final class ActivityScan {
     private final BlockInfoCache blocks;
     private final ActivityQuery query;
     private final ChangeFilter conditions;
+    private final @Nullable ChangedField field;
     private final List<ActivityPage.Row> rows = new ArrayList<>();
     private long work;
     private long bytes;
@@ -69,12 +73,16 @@ public final class ActivityScan {
         this.view = view.announcing(length -> {});
         this.blocks = blocks;
         this.query = query;
+        this.field = query.changedField().isEmpty() ? null : ChangedField.parse(query.changedField());
         this.conditions = new ChangeFilter(DiffQuery.of(TableName.DEFAULT).where(query.where()), done -> work += done);
     }
 
     /** @param remaining only so many of the oldest entries of the period are left to read */
     public ActivityPage run(Bound from, Bound to, long remaining) throws IOException {
         view.checkComplete();
+        Set<TableName> adminTables = query.scope() == ActivityQuery.Scope.RECORDS || query.comparesValues()
+                ? Set.of()
+                : AdminChange.tablesOf(view);
         long last = to.late.values().stream().mapToLong(DiffBound::end).reduce(to.entries, Math::max);
         long end = from.entries + Math.min(remaining, last - from.entries);
         Deque<LedgerBlock> bodies = new ArrayDeque<>();
@@ -94,7 +102,11 @@ public final class ActivityScan {
             reached = block.header().timestamp();
             work++;
             if (to.has(sequence, leaf) && !from.has(sequence, leaf) && isWanted(leaf.author())) {
-                examine(sequence, leaf, block.header());
+                if (adminTables.contains(leaf.table())) {
+                    examineAdmin(sequence, leaf, block.header());
+                } else if (query.scope() != ActivityQuery.Scope.ADMIN) {
+                    examine(sequence, leaf, block.header());
+                }
             }
             if (index == 0) {
                 work += bodies.removeLast().array().length / BYTES_OF_WORK;
@@ -105,8 +117,7 @@ public final class ActivityScan {
     }
 
     private boolean isWanted(String author) {
-        boolean wanted = query.authors().isEmpty()
-                || (!author.equals(unwanted) && query.authors().stream().anyMatch(Author.parse(author)::matches));
+        boolean wanted = !author.equals(unwanted) && query.wantsAuthor(author);
         unwanted = wanted ? unwanted : author;
         return wanted;
     }
@@ -135,21 +146,63 @@ public final class ActivityScan {
             key = Base64.getDecoder().decode(erased.getOrDefault("key", ""));
         }
         boolean isPut = kind == Kind.ADDED;
-        if (!isAmong(query.tables(), table) || !(isWanted(kind) || (isPut && isWanted(Kind.CHANGED)))) {
+        if (!isAmong(query.tables(), table)
+                || !(isWanted(kind) || (isPut && isWanted(Kind.CHANGED)))
+                || !query.wantsKey(key)) {
             return;
         }
         Indexed base = newest(table, key, kind == Kind.ERASED ? subject + 1 : sequence);
         Indexed before = isPut && base != null && base.stored.hides(block.timestamp()) ? null : base;
         Indexed after = isPut ? newest(table, key, sequence + 1) : null;
         kind = isPut && before != null ? Kind.CHANGED : kind;
-        if (isWanted(kind) && (query.where().isBlank() || matches(after) || matches(before))) {
+        if (isWanted(kind)
+                && changesField(kind, before, after)
+                && (query.where().isBlank() || matches(after) || matches(before))) {
             RecordChange.Event event = new RecordChange.Event(kind, subject, block.timestamp(), leaf.author());
             RecordChange change = new RecordChange(
                     key, kind, value(before), value(after), null, List.of(event), 1, base == null ? -1 : base.sequence);
-            ActivityPage.Row row = new ActivityPage.Row(block.ledgerId().toString(), sequence, table, change, reason);
-            rows.add(row);
-            bytes += row.size();
+            add(new ActivityPage.Row(block.ledgerId().toString(), sequence, table, change, reason));
         }
+    }
+
+    private void examineAdmin(long sequence, EntryLeaf leaf, BlockHeader block) throws IOException {
+        TableName table = leaf.table();
+        byte[] key = leaf.key();
+        Indexed base = newest(table, key, sequence);
+        Kind kind = base == null ? Kind.ADDED : Kind.CHANGED;
+        // Of a credential, the row tells only that it was set.
+        Indexed before = table.isWithheld() ? null : base;
+        Indexed after = table.isWithheld() ? null : newest(table, key, sequence + 1);
+        AdminChange admin = new AdminChange(view, table, key, read(before), read(after));
+        String sentence = admin.sentence();
+        if (sentence != null
+                && isWanted(kind)
+                && (query.tables() == null || admin.concerns(query.tables()))
+                && (query.wantsKey(key) || query.wantsKey(sentence.getBytes(UTF_8)))) {
+            RecordChange.Event event = new RecordChange.Event(kind, sequence, block.timestamp(), leaf.author());
+            RecordChange change = new RecordChange(
+                    key, kind, value(before), value(after), null, List.of(event), 1, base == null ? -1 : base.sequence);
+            add(new ActivityPage.Row(block.ledgerId().toString(), sequence, table, change, sentence));
+        }
+    }
+
+    private void add(ActivityPage.Row row) {
+        rows.add(row);
+        bytes += row.size();
+    }
+
+    private boolean changesField(Kind kind, @Nullable Indexed before, @Nullable Indexed after) throws IOException {
+        if (field == null) {
+            return true;
+        }
+        if (before == null || kind == Kind.ERASED || !isAmong(query.readable(), before.table)) {
+            return false;
+        }
+        return after == null ? field.isIn(toCompare(before)) : field.differs(toCompare(before), toCompare(after));
+    }
+
+    private byte @Nullable [] toCompare(Indexed revision) throws IOException {
+        return revision.stored.valueLength() > ChangedField.VALUE_BYTES_MAX ? null : read(revision);
     }
 
     /** The newest revision of a key among the first entries of the ledger. */
@@ -163,9 +216,9 @@ public final class ActivityScan {
         return revision != null && conditions.matches(revision.key, read(revision));
     }
 
-    /** Null if the value was erased, or may not be read. */
-    private byte @Nullable [] read(Indexed revision) throws IOException {
-        if (!isAmong(query.readable(), revision.table)) {
+    /** Null if there is no value, or it may not be read. For system tables, the query's scope stands for that right. */
+    private byte @Nullable [] read(@Nullable Indexed revision) throws IOException {
+        if (revision == null || !(revision.table.isSystem() || isAmong(query.readable(), revision.table))) {
             return null;
         }
         work += WORK_OF_LOOKUP + revision.stored.valueLength() / BYTES_OF_WORK;

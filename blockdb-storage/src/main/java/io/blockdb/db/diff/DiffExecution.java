@@ -11,6 +11,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.TotalsBuilder;
+import io.blockdb.db.find.ChangedField;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.state.BlockInfoCache;
@@ -307,6 +308,11 @@ public final class DiffExecution {
         @Override
         public boolean matches() throws IOException {
             return conditions.matches(key, read());
+        }
+
+        @Override
+        public byte @Nullable [] bytesToCompare() throws IOException {
+            return stored.valueLength() > ChangedField.VALUE_BYTES_MAX ? null : read();
         }
 
         /** @param entry the one that has the time and the author */

@@ -1,11 +1,14 @@
 package io.blockdb.db.find;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -43,14 +46,35 @@ public final class FlatJson {
         }
     }
 
+    /** The JSON of each element of an array; null if the text is no array. */
+    public static @Nullable List<String> elements(@Nullable String json) {
+        if (json == null || !json.startsWith("[")) {
+            return null;
+        }
+        try (JsonParser in = FieldReader.parser(json.getBytes(UTF_8))) {
+            List<String> elements = new ArrayList<>();
+            in.nextToken();
+            while (in.nextToken() != JsonToken.END_ARRAY) {
+                elements.add(compact(in));
+            }
+            return elements;
+        } catch (IOException e) {
+            return null; // It is not JSON.
+        }
+    }
+
+    private static String compact(JsonParser in) throws IOException {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator out = JSON.createGenerator(text)) {
+            Projection.copy(in, out);
+        }
+        return text.toString();
+    }
+
     /** Reads the value of a field. Returns false to give up. */
     private boolean read(JsonParser in, String path) throws IOException {
         if (in.currentToken() != JsonToken.START_OBJECT) {
-            StringWriter text = new StringWriter();
-            try (JsonGenerator out = JSON.createGenerator(text)) {
-                Projection.copy(in, out);
-            }
-            fields.put(path, text.toString());
+            fields.put(path, compact(in));
             return true;
         }
         Set<String> seen = new HashSet<>();

@@ -1,6 +1,7 @@
 package io.blockdb.server.http.json;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.db.ActivityEntry;
 import io.blockdb.db.ActivityPage;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffQuery;
@@ -10,6 +11,7 @@ import io.blockdb.db.RecordChange;
 import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.DiffResult;
+import io.blockdb.service.SearchNotes;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,7 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
         moment("from", result.from());
         moment("to", result.to());
         json.writeNumberField("examined", result.page().examined());
+        notes(result.notes());
         if (!query.where().isBlank() && result.page().totals().compared() >= 0) {
             json.writeNumberField("compared", result.page().totals().compared());
             SearchResultJson.gaps(json, result.page().totals().gaps());
@@ -30,6 +33,15 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
         if (query.output() == DiffQuery.Content.TOTALS) {
             totals(result.page().totals());
         }
+    }
+
+    private void notes(SearchNotes notes) throws IOException {
+        json.writeStringField("searched", notes.searched());
+        json.writeArrayFieldStart("warnings");
+        for (String warning : notes.warnings()) {
+            json.writeString(warning);
+        }
+        json.writeEndArray();
     }
 
     private void moment(String name, @Nullable DatedCut moment) throws IOException {
@@ -82,7 +94,9 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
             json.writeStringField("table", row.table().toString());
             origin(row.sequence(), row.event().timestamp(), row.event().author());
             changeFields(row.change(), row.ledger());
-            json.writeStringField("reason", row.reason());
+            ActivityEntry entry = row.toEntry(names);
+            json.writeStringField("reason", entry.reason());
+            json.writeStringField("description", entry.description());
             json.writeEndObject();
         }
         json.writeEndArray();
@@ -93,6 +107,7 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
             json.writeNumberField("compared", page.gaps().compared());
             SearchResultJson.gaps(json, page.gaps().gaps());
         }
+        notes(result.notes());
         json.writeBooleanField("proved_complete", false);
         json.writeStringField("cursor", result.cursor());
     }
@@ -159,11 +174,25 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
         json.writeArrayFieldStart("fields");
         for (FieldChange field : fields) {
             json.writeStartObject();
-            json.writeStringField("field", field.field());
-            json.writeStringField("before", field.before());
-            json.writeStringField("after", field.after());
+            sides(field);
+            List<FieldChange> elements = field.elements();
+            if (!elements.isEmpty()) {
+                json.writeArrayFieldStart("elements");
+                for (FieldChange element : elements) {
+                    json.writeStartObject();
+                    sides(element);
+                    json.writeEndObject();
+                }
+                json.writeEndArray();
+            }
             json.writeEndObject();
         }
         json.writeEndArray();
+    }
+
+    private void sides(FieldChange field) throws IOException {
+        json.writeStringField("field", field.field());
+        json.writeStringField("before", field.before());
+        json.writeStringField("after", field.after());
     }
 }

@@ -37,10 +37,14 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
 
     private void activity(Context ctx, LedgerTarget target) throws IOException {
         DiffQuery filter = query(ctx);
+        ActivityQuery query = ActivityQuery.of(ctx.queryParam("table") == null ? null : filter.table(), filter);
+        query = FindResource.read("reference", ctx.queryParam("reference"), query::reference);
+        query = FindResource.read("key_contains", ctx.queryParam("key_contains"), query::keyContains);
+        String scope = ctx.queryParam("scope");
         ActivityRequest request = new ActivityRequest(
                 ctx.queryParam("from") == null ? null : SnapshotRead.point(ctx, "from", target, false),
                 SnapshotRead.point(ctx, "to", target, false),
-                ActivityQuery.of(ctx.queryParam("table") == null ? null : filter.table(), filter),
+                scope == null ? query : query.scope(FindResource.read("scope", scope, ActivityQuery.Scope::parse)),
                 ctx.queryParam("cursor"));
         reading.at(ctx, target, SnapshotRead.current(ctx), now -> {
             RequestMemory.of(ctx).awaitTurn();
@@ -78,6 +82,7 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
         String author = ctx.queryParam("author");
         query = author == null ? query : query.by(author);
         query = FindResource.read("where", ctx.queryParam("where"), query::where);
+        query = FindResource.read("changed_field", ctx.queryParam("changed_field"), query::changedField);
         query = HttpArguments.flag(ctx, "keys_only") ? query.keysOnly() : query;
         String sum = ctx.queryParam("sum");
         return HttpArguments.flag(ctx, "count") || sum != null ? FindResource.read("sum", sum, query::totals) : query;
@@ -97,6 +102,11 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
         reading.at(ctx, target, to, moment -> {
             RequestMemory.of(ctx).awaitTurn();
             DiffResult result = moment.diff(from, query);
+            if (query.output() == DiffQuery.Content.KEYS && to.cut() != null && to.micros() != null) {
+                // A client asks like this before it fetches receipts. Its verdict has no place for a warning.
+                result.refuseIfEmptyWithWarnings(
+                        query, rest -> moment.diff(result.start(), rest).page());
+            }
             HttpReplies.large(ctx, json -> {
                 DiffJson out = new DiffJson(json, result.names(), HttpArguments.encoding(ctx));
                 out.head(query, result);

@@ -1,0 +1,74 @@
+package io.blockdb.db.diff;
+
+import io.blockdb.access.Principal;
+import io.blockdb.base.Author;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How the authors of a query are understood. One text can mean an end user, a principal, or both. Every list of changes and of
+ * activity resolves it here.
+ *
+ * @param authors the texts that were asked for, and the same with ids in place of names, for {@link Author#matches}
+ * @param meaning whom these find, in words; empty for everybody
+ * @param warnings who could not be searched for
+ */
+public record AuthorSearch(List<String> authors, String meaning, List<String> warnings) {
+    /** Reads all principals, also removed ones. */
+    public interface PrincipalList {
+        List<Principal> read() throws IOException;
+    }
+
+    /** @param named whether the caller may know the name of the principal with an id. The result depends on no other name */
+    public static AuthorSearch resolve(List<String> asked, PrincipalList principals, Predicate<String> named)
+            throws IOException {
+        List<Principal> all = asked.isEmpty() ? List.of() : principals.read();
+        List<Principal> visible =
+                all.stream().filter(each -> named.test(each.id())).toList();
+        List<String> authors = new ArrayList<>(asked);
+        List<String> meanings = new ArrayList<>();
+        List<String> warnings = new ArrayList<>();
+        for (String text : asked) {
+            // The name of a principal also stands for its id before an end user, as in web-shop/ann.
+            List<Principal> found = visible.stream()
+                    .filter(each -> (text + "/").startsWith(each.name() + "/"))
+                    .toList();
+            for (Principal principal : found) {
+                String withId = principal.id() + text.substring(principal.name().length());
+                authors.add(withId);
+                meanings.add(describe(Author.parse(withId), principal.name()));
+            }
+            Author parsed = Author.parse(text);
+            if (text.isEmpty() || parsed.hasEndUser()) {
+                meanings.add(describe(parsed, null));
+            } else if (Principal.isId(text)) {
+                meanings.add(describe(parsed, null) + " (for an end user with this id, ask for '/" + text + "')");
+            } else {
+                boolean hidden = visible.size() < all.size();
+                meanings.add("an end user or program named '" + text + "'"
+                        + (found.isEmpty() && !hidden ? " (no principal has this name)" : ""));
+                if (found.isEmpty() && hidden) {
+                    warnings.add(hiddenName(text));
+                }
+            }
+        }
+        return new AuthorSearch(authors, String.join(" or ", meanings), warnings);
+    }
+
+    private static String describe(Author author, @Nullable String name) {
+        if (author.principal().isEmpty()) {
+            return author.hasEndUser() ? "the end user '" + author.toString().substring(1) + "'" : "no recorded author";
+        }
+        return (author.hasEndUser() ? "the end user " : "the principal ") + author.describe(name);
+    }
+
+    private static String hiddenName(String text) {
+        return "No principal was searched for '" + text
+                + "', because only auditors and admins can look up the names of others."
+                + " Give the principal's id, or '/" + text.substring(text.indexOf('/') + 1)
+                + "' if you mean the end user.";
+    }
+}

@@ -1,0 +1,63 @@
+package io.blockdb.db.diff;
+
+import io.blockdb.access.Principal;
+import io.blockdb.base.Author;
+import io.blockdb.db.Activity;
+import io.blockdb.db.ActivityEntry;
+import io.blockdb.db.ActivityPage;
+import io.blockdb.db.ActivityQuery;
+import io.blockdb.db.state.BlockInfoCache;
+import io.blockdb.db.state.PrincipalReader;
+import io.blockdb.db.state.ReadView;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads the activity of a snapshot, for a program that embeds the database and may see everything. */
+public record SnapshotActivity(ReadView view, BlockInfoCache blocks) {
+    /** The ledger, the first sequence of the period, and the number of its entries that are not read yet. */
+    private static final Pattern CURSOR = Pattern.compile("([0-9a-f]+)_([0-9]{1,18})_([0-9]{1,18})");
+
+    /** The first page of the entries from a sequence on. */
+    public Activity since(long start, ActivityQuery query) throws IOException {
+        if (start > view.entries()) {
+            throw new IllegalArgumentException("the period ends before it begins: 'from' must be the earlier moment");
+        }
+        return page(start, view.entries() - start, query);
+    }
+
+    /** A later page. */
+    public Activity after(String cursor, ActivityQuery query) throws IOException {
+        Matcher parts = CURSOR.matcher(cursor);
+        if (parts.matches() && parts.group(1).equals(String.valueOf(view.state().ledgerId()))) {
+            long start = Long.parseLong(parts.group(2));
+            long remaining = Long.parseLong(parts.group(3));
+            if (start + remaining <= view.entries()) {
+                return page(start, remaining, query);
+            }
+        }
+        throw new IllegalArgumentException(
+                "this cursor is not from the activity of this snapshot or an earlier one: start again without a cursor");
+    }
+
+    private Activity page(long start, long remaining, ActivityQuery query) throws IOException {
+        AuthorSearch author = AuthorSearch.resolve(query.authors(), () -> PrincipalReader.list(view), id -> true);
+        ActivityPage page = new ActivityScan(view, blocks, query.by(author.authors()))
+                .run(
+                        new ActivityScan.Bound(start, Map.of()),
+                        new ActivityScan.Bound(view.entries(), Map.of()),
+                        remaining);
+        List<ActivityEntry> entries = new ArrayList<>();
+        for (ActivityPage.Row row : page.rows()) {
+            String recorded = row.event().author();
+            Principal writer = PrincipalReader.find(view, Author.parse(recorded).principal());
+            entries.add(row.toEntry(writer == null ? Map.of() : Map.of(recorded, writer.name())));
+        }
+        String next = page.remaining() == 0 ? null : view.state().ledgerId() + "_" + start + "_" + page.remaining();
+        return new Activity(
+                List.copyOf(entries), next, page.gaps().gaps(), SearchSummary.of(query, author), author.warnings());
+    }
+}

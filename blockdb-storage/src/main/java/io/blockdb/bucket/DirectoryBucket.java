@@ -165,7 +165,7 @@ final class DirectoryBucket implements Bucket {
         List<String> children = new ArrayList<>();
         for (String child : childrenOf(root.resolve(directory))) {
             String name = directory + child;
-            if (name.startsWith(prefix) && Buckets.isName(child)) {
+            if (name.startsWith(prefix) && Buckets.isName(child) && !child.equals(FileSystem.LOST_AND_FOUND)) {
                 children.add(files.isDirectory(root.resolve(name)) ? name + "/" : name);
             }
         }

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: all methods may be called from any thread.
  */
 public interface FileSystem {
+    /** The top of an ext4 volume has this directory, and only root may read it. */
+    String LOST_AND_FOUND = "lost+found";
+
     /** Opens an existing file for positional reads. */
     ReadableFile openForReading(Path file) throws IOException;
 

@@ -178,7 +178,7 @@ public final class Backup {
             Path path = target.resolve(name);
             boolean empty = name.equals("LOCK")
                     || name.equals("OWNER")
-                    || name.equals("lost+found")
+                    || name.equals(FileSystem.LOST_AND_FOUND)
                     || name.equals(BackupFormat.TEMPORARY_NAME)
                     || (fileSystem.isDirectory(path) && fileSystem.list(path).isEmpty());
             if (!empty) {

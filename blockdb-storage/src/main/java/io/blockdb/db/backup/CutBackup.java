@@ -94,8 +94,8 @@ public final class CutBackup {
         if (!fileSystem.isDirectory(target)) {
             throw new BackupRefusedException(target + " is not a directory");
         }
-        Set<String> ours =
-                new HashSet<>(Set.of(LOCK, "lost+found", BackupFormat.CUT_NAME, BackupFormat.TEMPORARY_NAME));
+        Set<String> ours = new HashSet<>(
+                Set.of(LOCK, FileSystem.LOST_AND_FOUND, BackupFormat.CUT_NAME, BackupFormat.TEMPORARY_NAME));
         IntStream.range(0, sources.size()).mapToObj(ShardCopy::name).forEach(ours::add);
         for (String name : fileSystem.list(target)) {
             if (!ours.contains(name)) {

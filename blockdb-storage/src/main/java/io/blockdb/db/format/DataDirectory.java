@@ -72,9 +72,6 @@ public final class DataDirectory implements Closeable {
     private static final String TREE = "tree";
     private static final String QUARANTINE = "quarantine";
 
-    /** The top of a new volume has it. */
-    private static final String LOST_AND_FOUND = "lost+found";
-
     private static final Pattern SEGMENT = Pattern.compile("[0-9]{10}\\.seg");
     private static final Set<String> OURS = Set.of(
             LOCK,
@@ -219,7 +216,7 @@ public final class DataDirectory implements Closeable {
     /** Whether the directory contains a database. Throws if it contains other files instead. */
     private static boolean holdsDatabase(FileSystem fileSystem, Path root) throws IOException {
         List<String> names = new ArrayList<>(fileSystem.list(root));
-        names.remove(LOST_AND_FOUND);
+        names.remove(FileSystem.LOST_AND_FOUND);
         if (names.contains(RESTORING) || names.contains(RESTORED)) {
             throw new NotADatabaseException(
                     root
@@ -245,7 +242,8 @@ public final class DataDirectory implements Closeable {
             // database.
             for (String name : names) {
                 Path path = root.resolve(name);
-                if (!fileSystem.isDirectory(path) || !Set.of(LOST_AND_FOUND).containsAll(fileSystem.list(path))) {
+                if (!fileSystem.isDirectory(path)
+                        || !Set.of(FileSystem.LOST_AND_FOUND).containsAll(fileSystem.list(path))) {
                     foreign.add(name);
                 }
             }

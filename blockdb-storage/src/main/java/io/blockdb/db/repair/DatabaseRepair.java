@@ -150,7 +150,7 @@ public final class DatabaseRepair {
         }
         try (DataDirectory data = DataDirectory.openBesideWriter(fileSystem, root)) {
             return !fileSystem.exists(data.ledger())
-                    || Set.of("lost+found").containsAll(fileSystem.list(data.ledger()));
+                    || Set.of(FileSystem.LOST_AND_FOUND).containsAll(fileSystem.list(data.ledger()));
         }
     }
 

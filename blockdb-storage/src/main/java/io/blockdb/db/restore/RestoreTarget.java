@@ -55,7 +55,7 @@ final class RestoreTarget {
     /** The top of a new volume has {@code lost+found}. */
     private List<String> others(String own) throws IOException {
         return fileSystem.list(target).stream()
-                .filter(name -> !name.equals(own) && !name.equals("lost+found"))
+                .filter(name -> !name.equals(own) && !name.equals(FileSystem.LOST_AND_FOUND))
                 .toList();
     }
 

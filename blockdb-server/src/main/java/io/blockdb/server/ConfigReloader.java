@@ -46,10 +46,6 @@ final class ConfigReloader {
             }
             logs.levels(loaded.config().get(LoggingSettings.LEVEL));
             server.reload(certificates);
-            if (certificates != null) {
-                certificates.warnings(InstantSource.system().instant()).forEach(LOG::warn);
-                LOG.info("New certificate in use: {}", certificates.description());
-            }
             List<String> waiting = started.differences(loaded).stream()
                     .filter(setting -> !setting.equals("logging.level") && !(tls && setting.startsWith("tls.")))
                     .toList();

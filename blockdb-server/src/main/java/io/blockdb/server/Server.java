@@ -2,6 +2,8 @@ package io.blockdb.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.Clocks;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.io.Environment;
 import io.blockdb.server.config.FileErrorText;
 import io.blockdb.server.config.ServerConfig;
@@ -13,11 +15,14 @@ import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.text.Version;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A server: a node, its HTTP interface, and the protocol of Redis if that is on.
@@ -25,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Server implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Server.class);
     private static final long SAY_AFTER_MILLIS = 500;
 
     private final ServerConfig config;
@@ -85,6 +91,7 @@ public final class Server implements AutoCloseable {
             if (config.speaksRedis()) {
                 server.startRedis(certificates);
             }
+            server.watchCertificates();
             return server;
         } catch (IOException | RuntimeException | Error e) {
             try (server) {
@@ -146,6 +153,7 @@ public final class Server implements AutoCloseable {
             }
             instance =
                     ServerInstance.start(files.applyTo(config), instance.shown().get(), environment);
+            watchCertificates();
             if (!isClustered()) {
                 node().awaitOpen();
             }
@@ -221,6 +229,29 @@ public final class Server implements AutoCloseable {
         return instance.http().port();
     }
 
+    /** Starts the duty that takes renewed certificates. It ends with the present instance. */
+    private void watchCertificates() {
+        if (instance.shown().get() != null) {
+            Duty duty = new Duty("tls", "reading the server's certificate", this::renewCertificates)
+                    .every(Certificates.RELOAD_INTERVAL)
+                    .retryAfter(Certificates.RELOAD_INTERVAL, Certificates.RELOAD_INTERVAL);
+            instance.duties().ofServer().add(duty).start();
+        }
+    }
+
+    /** Reads without the lock, so that a volume that hangs cannot keep the server from stopping. */
+    private StepResult renewCertificates() throws IOException {
+        Certificates inUse = Objects.requireNonNull(instance.shown().get());
+        Certificates renewed = inUse.renewed(Clocks.calendar().instant());
+        synchronized (this) {
+            // SIGHUP may have brought other files meanwhile.
+            if (!closed && inUse.equals(instance.shown().get())) {
+                reload(renewed);
+            }
+        }
+        return StepResult.DONE;
+    }
+
     /** Applies new certificates while the server is running. */
     synchronized void reload(@Nullable Certificates certificates) {
         if (certificates != null) {
@@ -228,6 +259,8 @@ public final class Server implements AutoCloseable {
             if (redis != null) {
                 redis.replaceCertificates(certificates);
             }
+            certificates.warnings(Clocks.calendar().instant()).forEach(LOG::warn);
+            LOG.info("New certificate in use: {}", certificates.description());
         }
     }
 

@@ -18,24 +18,28 @@ import java.util.regex.Pattern;
 public final class PemFile {
     private static final long SIZE_MAX = 1 << 20;
     private static final byte DER_SEQUENCE = 0x30;
+    private static final String BEGIN = "-----BEGIN";
     /** Headers before the content occur in keys that were encrypted in formats older than PKCS #8. */
     private static final Pattern PART = Pattern.compile(
-            "-----BEGIN ([A-Z0-9 ]+)-----\\s+(?:[A-Za-z-]+:[^\\n]*\\n)*(.*?)-----END \\1-----", Pattern.DOTALL);
+            "-----BEGIN ([A-Z0-9 ]+)-----\\s+((?:[A-Za-z-]+:[^\\n]*\\n)*)(.*?)-----END \\1-----", Pattern.DOTALL);
 
     /**
      * A section.
      *
      * @param label its label, such as {@code CERTIFICATE}
      * @param content its bytes, which the caller may modify
+     * @param encrypted whether a header says that the content is encrypted
      */
-    record Part(String label, byte[] content) {}
+    record Part(String label, byte[] content, boolean encrypted) {}
 
     private final Path file;
     private final List<Part> parts;
+    private final boolean cutOff;
 
-    private PemFile(Path file, List<Part> parts) {
+    private PemFile(Path file, List<Part> parts, boolean cutOff) {
         this.file = file;
         this.parts = parts;
+        this.cutOff = cutOff;
     }
 
     /** Reads the file. */
@@ -47,11 +51,17 @@ public final class PemFile {
             throw new TlsException(file, "larger than 1 MB: not a PEM file of certificates or keys");
         }
         byte[] bytes = Files.readAllBytes(file);
-        Matcher matcher = PART.matcher(SavedText.decode(bytes));
+        String text = SavedText.decode(bytes);
+        Matcher matcher = PART.matcher(text);
+        int end = 0;
         List<Part> parts = new ArrayList<>();
         while (matcher.find()) {
+            end = matcher.end();
             try {
-                parts.add(new Part(matcher.group(1), Base64.getMimeDecoder().decode(matcher.group(2))));
+                parts.add(new Part(
+                        matcher.group(1),
+                        Base64.getMimeDecoder().decode(matcher.group(3)),
+                        matcher.group(2).contains("ENCRYPTED")));
             } catch (IllegalArgumentException e) {
                 throw new TlsException(file, "section " + (parts.size() + 1) + " is not base64: " + e.getMessage(), e);
             }
@@ -66,7 +76,16 @@ public final class PemFile {
         if (parts.isEmpty()) {
             throw new TlsException(file, "contains no '-----BEGIN …-----': expected a PEM file");
         }
-        return new PemFile(file, parts);
+        String rest = text.substring(end).strip();
+        return new PemFile(file, parts, rest.contains(BEGIN) || (!rest.isEmpty() && BEGIN.startsWith(rest)));
+    }
+
+    /** Refuses a file that ends within a section, as it does while another program writes it. */
+    public void requireComplete() throws TlsException {
+        if (cutOff) {
+            throw new TlsException(
+                    file, "section " + (parts.size() + 1) + " has no '-----END …-----': write the whole file again");
+        }
     }
 
     List<Part> parts() {

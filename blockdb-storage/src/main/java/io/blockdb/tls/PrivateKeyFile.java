@@ -1,6 +1,8 @@
 package io.blockdb.tls;
 
 import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.AlgorithmParameters;
@@ -27,7 +29,10 @@ import javax.crypto.spec.PBEParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a private key: PKCS #8 in PEM, encrypted or not; RSA, RSASSA-PSS, EC, Ed25519 or Ed448. */
+/**
+ * Reads a private key from a PEM file: RSA, RSASSA-PSS, EC, Ed25519 or Ed448. It may be PKCS #8, PKCS #1 or SEC 1. Only
+ * PKCS #8 may be encrypted.
+ */
 public final class PrivateKeyFile {
     private static final byte[] PROBE = "blockdb".getBytes(StandardCharsets.US_ASCII);
 
@@ -37,6 +42,10 @@ public final class PrivateKeyFile {
 
     /** The JDK's names for PBES2 ciphers. */
     private static final Pattern PBES2 = Pattern.compile("PBEWith(HmacSHA[0-9]+(?:/[0-9]+)?)AndAES_([0-9]+)");
+
+    private static final byte DER_INTEGER = 0x02;
+    private static final byte DER_OCTET_STRING = 0x04;
+    private static final byte DER_SEQUENCE = 0x30;
 
     private PrivateKeyFile() {}
 
@@ -55,11 +64,7 @@ public final class PrivateKeyFile {
             switch (part.label()) {
                 case "PRIVATE KEY" -> encoded = part.content();
                 case "ENCRYPTED PRIVATE KEY" -> encoded = decrypt(file, part.content(), password, unlock);
-                case "RSA PRIVATE KEY", "EC PRIVATE KEY", "DSA PRIVATE KEY" ->
-                    throw new TlsException(
-                            file,
-                            "contains an old '" + part.label() + "', but PKCS #8 is expected: convert it with"
-                                    + " 'openssl pkcs8 -topk8 -nocrypt -in " + file + " -out NEW'");
+                case "RSA PRIVATE KEY", "EC PRIVATE KEY" -> encoded = toPkcs8(file, part, certified);
                 case "OPENSSH PRIVATE KEY" ->
                     throw new TlsException(
                             file,
@@ -73,6 +78,48 @@ public final class PrivateKeyFile {
                     file, "contains no private key: expected '-----BEGIN PRIVATE KEY-----', found " + pem.labels());
         }
         return parse(file, encoded, certified);
+    }
+
+    /**
+     * Java reads only PKCS #8 (RFC 5208). That is a sequence of a version, the algorithm, and the key in the form of
+     * PKCS #1 or SEC 1. The certificate supplies the algorithm with its curve, and {@link #belongs} checks the result.
+     */
+    private static byte[] toPkcs8(Path file, PemFile.Part part, PublicKey certified) throws TlsException {
+        if (part.encrypted()) {
+            throw new TlsException(
+                    file,
+                    "contains an encrypted '" + part.label()
+                            + "', but only PKCS #8 can have a password: convert it with"
+                            + " 'openssl pkcs8 -topk8 -v2 aes-256-cbc -in " + file + " -out NEW'");
+        }
+        // A public key is a sequence whose first element is the algorithm (RFC 5280, 4.1).
+        byte[] algorithm = readContent(readContent(certified.getEncoded()));
+        byte[] key = element(DER_OCTET_STRING, part.content());
+        byte[] wrapped =
+                element(DER_SEQUENCE, element(DER_INTEGER, new byte[] {0}), element(DER_SEQUENCE, algorithm), key);
+        Arrays.fill(part.content(), (byte) 0);
+        Arrays.fill(key, (byte) 0);
+        return wrapped;
+    }
+
+    /** The content of the first DER element. A length from 128 on follows a byte that counts its bytes. */
+    private static byte[] readContent(byte[] der) {
+        int lengthBytes = der[1] < 0 ? der[1] & 0x7f : 0;
+        int length = lengthBytes == 0 ? der[1] : new BigInteger(1, der, 2, lengthBytes).intValueExact();
+        return Arrays.copyOfRange(der, 2 + lengthBytes, 2 + lengthBytes + length);
+    }
+
+    /** Encodes a DER element. */
+    private static byte[] element(byte tag, byte[]... content) {
+        int length = Arrays.stream(content).mapToInt(part -> part.length).sum();
+        int lengthBytes = length < 0x80 ? 0 : Integer.BYTES - Integer.numberOfLeadingZeros(length) / Byte.SIZE;
+        ByteBuffer der = ByteBuffer.allocate(2 + lengthBytes + length);
+        der.put(tag).put((byte) (lengthBytes == 0 ? length : 0x80 | lengthBytes));
+        for (int i = lengthBytes - 1; i >= 0; i--) {
+            der.put((byte) (length >> (i * Byte.SIZE)));
+        }
+        Arrays.stream(content).forEach(der::put);
+        return der.array();
     }
 
     private static PrivateKey parse(Path file, byte[] encoded, PublicKey certified) throws TlsException {

@@ -12,13 +12,15 @@ import java.util.Optional;
 
 /** The table {@code [tls]} of the settings. */
 public final class TlsSettings {
-    static final SettingTable TABLE = new SettingTable("tls", "Certificates. SIGHUP reloads the files.");
+    static final SettingTable TABLE =
+            new SettingTable("tls", "Certificates. The server takes renewed files by itself.");
 
     public static final Setting<Optional<Path>> CERTIFICATE = TABLE.declare("certificate", PATH_OR_NONE, "")
             .help(
                     "PEM file of the server's certificate, followed by the intermediate certificates. \"\" turns TLS off.");
     public static final Setting<Optional<Path>> KEY = TABLE.declare("key", PATH_OR_NONE, "")
-            .help("PEM file of the certificate's private key (PKCS #8; RSA, RSASSA-PSS, EC, Ed25519 or Ed448).");
+            .help(
+                    "PEM file of the certificate's private key (PKCS #8, PKCS #1 or SEC 1; RSA, RSASSA-PSS, EC, Ed25519 or Ed448).");
     public static final Setting<Optional<Path>> KEY_PASSWORD_FILE = TABLE.declare("key_password_file", PATH_OR_NONE, "")
             .help(
                     "File that contains the password of an encrypted key. BLOCKDB_TLS_KEY_PASSWORD can hold the password itself.");

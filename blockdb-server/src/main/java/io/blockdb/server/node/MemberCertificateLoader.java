@@ -10,7 +10,6 @@ import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.tls.CertificateHosts;
 import io.blockdb.tls.TlsException;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +23,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class MemberCertificateLoader {
     private static final Logger LOG = LoggerFactory.getLogger(MemberCertificateLoader.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(2);
 
     private final ServerConfig config;
     private final MemberCertificate certificate = new MemberCertificate();
@@ -68,8 +66,8 @@ public final class MemberCertificateLoader {
     /** A new duty that reads the files again and again. */
     public Duty duty() {
         return new Duty("certificate", "reading the member's certificate", this::reload)
-                .every(INTERVAL)
-                .retryAfter(INTERVAL, INTERVAL);
+                .every(Certificates.RELOAD_INTERVAL)
+                .retryAfter(Certificates.RELOAD_INTERVAL, Certificates.RELOAD_INTERVAL);
     }
 
     private StepResult reload() throws IOException {

@@ -6,6 +6,7 @@ import io.blockdb.server.config.ConfigTextDecoder;
 import io.blockdb.server.config.FileErrorText;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.config.TlsSettings;
+import io.blockdb.settings.Setting;
 import io.blockdb.tls.PemFile;
 import io.blockdb.tls.PrivateKeyFile;
 import io.blockdb.tls.TlsException;
@@ -17,17 +18,18 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's certificate and key, and the authorities that issue client certificates, as read from their files. To
- * use changed files, read them again.
+ * The server's certificate and key, and the authorities that issue client certificates, as read from their files.
  *
  * <p>Threading: immutable.
  */
@@ -35,23 +37,28 @@ public final class Certificates {
     /** The enabled protocol versions. */
     public static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
+    /** How often a server looks for renewed files. */
+    public static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
+
     private static final String UNLOCK = "set tls.key_password_file, or BLOCKDB_TLS_KEY_PASSWORD, to its password";
 
     private final SSLContext context;
-    private final ClientAuth clientAuth;
+    private final ServerConfig config;
+    private final PublicFiles files;
     private final X509Certificate certificate;
     private final List<CertificateExpiry> expiries;
     private final List<String> warnings;
 
     private Certificates(
             SSLContext context,
-            ClientAuth clientAuth,
-            X509Certificate certificate,
+            ServerConfig config,
+            PublicFiles files,
             List<CertificateExpiry> expiries,
             List<String> warnings) {
         this.context = context;
-        this.clientAuth = clientAuth;
-        this.certificate = certificate;
+        this.config = config;
+        this.files = files;
+        this.certificate = files.chain().get(0);
         this.expiries = List.copyOf(expiries);
         this.warnings = List.copyOf(warnings);
     }
@@ -70,6 +77,36 @@ public final class Certificates {
             List<X509Certificate> authorities,
             List<CertificateExpiry> expiries) {}
 
+    /** A chain and the trusted authorities. A key can change only with its certificate, so these show each renewal. */
+    private record PublicFiles(List<X509Certificate> chain, List<X509Certificate> authorities, List<PemFile> sources) {
+        static PublicFiles read(ServerConfig config, Setting<Optional<Path>> own, Setting<Optional<Path>> trusted)
+                throws IOException {
+            PemFile chain = named(own.path(), () -> PemFile.read(config.get(own).orElseThrow()));
+            if (config.get(trusted).isEmpty()) {
+                return new PublicFiles(chain.certificates(), List.of(), List.of(chain));
+            }
+            PemFile authorities =
+                    named(trusted.path(), () -> PemFile.read(config.get(trusted).orElseThrow()));
+            return new PublicFiles(chain.certificates(), authorities.certificates(), List.of(chain, authorities));
+        }
+
+        /**
+         * Whether these differ from the certificates in use.
+         *
+         * @throws TlsException if they do, and a file is only half written. It could lack an intermediate certificate
+         */
+        boolean differFrom(List<X509Certificate> chainInUse, List<X509Certificate> authoritiesInUse)
+                throws TlsException {
+            if (chain.equals(chainInUse) && authorities.equals(authoritiesInUse)) {
+                return false;
+            }
+            for (PemFile source : sources) {
+                source.requireComplete();
+            }
+            return true;
+        }
+    }
+
     /**
      * Reads the files.
      *
@@ -79,12 +116,39 @@ public final class Certificates {
      * @throws IOException if a file cannot be read
      */
     public static @Nullable Certificates read(ServerConfig config, Instant now) throws IOException {
-        Path certificateFile = config.get(TlsSettings.CERTIFICATE).orElse(null);
-        Path keyFile = config.get(TlsSettings.KEY).orElse(null);
-        if (certificateFile == null || keyFile == null) {
+        if (config.get(TlsSettings.CERTIFICATE).isEmpty()
+                || config.get(TlsSettings.KEY).isEmpty()) {
             return null;
         }
-        List<X509Certificate> chain = certificates("tls.certificate", certificateFile);
+        return withKey(config, PublicFiles.read(config, TlsSettings.CERTIFICATE, TlsSettings.CLIENT_CA), now);
+    }
+
+    /**
+     * Reads the same files again. It compares their content, because a swap of links need not change a time or a size.
+     *
+     * @return null if no certificate has changed
+     * @throws TlsException if the new files are incomplete, do not belong together, or are not valid now
+     */
+    public @Nullable Certificates renewed(Instant now) throws IOException {
+        PublicFiles found = PublicFiles.read(config, TlsSettings.CERTIFICATE, TlsSettings.CLIENT_CA);
+        if (!found.differFrom(files.chain(), files.authorities())) {
+            return null;
+        }
+        X509Certificate next = found.chain().get(0);
+        Instant from = next.getNotBefore().toInstant();
+        Instant until = next.getNotAfter().toInstant();
+        if (!next.equals(certificate) && (now.isBefore(from) || now.isAfter(until))) {
+            throw new TlsException(
+                    config.get(TlsSettings.CERTIFICATE).orElseThrow(),
+                    "is valid only from " + from + " to " + until + ": replace the file, or correct the clock");
+        }
+        return withKey(config, found, now);
+    }
+
+    private static Certificates withKey(ServerConfig config, PublicFiles files, Instant now) throws IOException {
+        Path certificateFile = config.get(TlsSettings.CERTIFICATE).orElseThrow();
+        Path keyFile = config.get(TlsSettings.KEY).orElseThrow();
+        List<X509Certificate> chain = files.chain();
         String password = password(config);
         PrivateKey key = named(
                 "tls.key",
@@ -94,9 +158,8 @@ public final class Certificates {
         List<CertificateExpiry> expiries =
                 new ArrayList<>(List.of(CertificateExpiry.of("tls.certificate", certificateFile, chain)));
         Path authorityFile = config.get(TlsSettings.CLIENT_CA).orElse(null);
-        List<X509Certificate> authorities = List.of();
+        List<X509Certificate> authorities = files.authorities();
         if (authorityFile != null) {
-            authorities = certificates("tls.client_ca", authorityFile);
             expiries.add(CertificateExpiry.of("tls.client_ca", authorityFile, authorities));
         }
         if (authorityFile != null && config.get(TlsSettings.CLIENT_AUTH) == ClientAuth.NONE) {
@@ -111,10 +174,9 @@ public final class Certificates {
             warnings.add(keyFile + ": every user of this machine can read the private key; 'chmod 640' prevents that");
         }
         try {
-
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(TlsStores.keyManagers(key, chain), TlsStores.trustManagers(authorities), null);
-            return new Certificates(context, config.get(TlsSettings.CLIENT_AUTH), chain.get(0), expiries, warnings);
+            return new Certificates(context, config, files, expiries, warnings);
         } catch (GeneralSecurityException e) {
             throw new TlsException(certificateFile, "cannot be used: " + e.getMessage(), e);
         }
@@ -130,9 +192,10 @@ public final class Certificates {
         Path certificateFile = config.get(ClusterSettings.CERTIFICATE).orElseThrow();
         Path keyFile = config.get(ClusterSettings.KEY).orElseThrow();
         Path authorityFile = config.get(ClusterSettings.CA).orElseThrow();
-        List<X509Certificate> chain = certificates("cluster.certificate", certificateFile);
-        List<X509Certificate> authorities = certificates("cluster.ca", authorityFile);
-        if (inUse != null && inUse.chain().equals(chain) && inUse.authorities().equals(authorities)) {
+        PublicFiles files = PublicFiles.read(config, ClusterSettings.CERTIFICATE, ClusterSettings.CA);
+        List<X509Certificate> chain = files.chain();
+        List<X509Certificate> authorities = files.authorities();
+        if (inUse != null && !files.differFrom(inUse.chain(), inUse.authorities())) {
             return inUse;
         }
         String password = password(config);
@@ -192,10 +255,6 @@ public final class Certificates {
         return password;
     }
 
-    private static List<X509Certificate> certificates(String setting, Path file) throws IOException {
-        return named(setting, () -> PemFile.read(file).certificates());
-    }
-
     private static boolean readableByAll(Path file) throws IOException {
         return file.getFileSystem().supportedFileAttributeViews().contains("posix")
                 && Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
@@ -208,7 +267,7 @@ public final class Certificates {
 
     /** Whether clients present a certificate. */
     public ClientAuth clientAuth() {
-        return clientAuth;
+        return config.get(TlsSettings.CLIENT_AUTH);
     }
 
     /** The certificate's subject and expiry time. */

@@ -6,15 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.server.config.ClientAuth;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.testing.Program;
 import io.blockdb.tls.TlsException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -77,12 +81,89 @@ class CertificatesTest {
 
         assertRefused(
                 "contains no RSA key, which the certificate needs", certificate, curve.writeKey(temp.resolve("e.pem")));
-        assertRefused("openssl pkcs8 -topk8", certificate, old);
+        assertRefused("contains no RSA key", certificate, old);
         assertRefused("contains no certificate: expected", key, key);
         assertRefused("contains no private key: expected", certificate, certificate);
         assertRefused("expected a PEM file", text, key);
         assertRefused("certificate 1 cannot be read", broken, key);
         assertThrows(IOException.class, () -> read(temp.resolve("none.pem"), key, Map.of()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "RSA, rsa_keygen_bits:2048",
+        "EC, ec_paramgen_curve:P-256",
+        "EC, ec_paramgen_curve:P-384",
+        "EC, ec_paramgen_curve:P-521"
+    })
+    void readsKeysOfPkcs1AndSec1(String algorithm, String option) throws Exception {
+        openssl("genpkey -algorithm " + algorithm + " -pkeyopt " + option + " -out pkcs8.pem");
+        openssl("req -x509 -key pkcs8.pem -subj /CN=test -out c.pem");
+        openssl("pkey -traditional -in pkcs8.pem -out k.pem");
+        Path key = temp.resolve("k.pem");
+        assertTrue(Files.readString(key).startsWith("-----BEGIN " + algorithm + " PRIVATE KEY"));
+
+        read(temp.resolve("c.pem"), key, Map.of());
+        assertRefused("k.pem", rsa.writeCertificate(temp.resolve("rsa.pem")), key);
+        assertRefused("k.pem", curve.writeCertificate(temp.resolve("curve.pem")), key);
+    }
+
+    @Test
+    void theAdviceForAnEncryptedKeyOfSec1Works() throws Exception {
+        curve.writeKey(temp.resolve("plain.pem"));
+        openssl("pkey -traditional -aes128 -in plain.pem -out old.pem -passout pass:secret");
+        openssl("pkcs8 -topk8 -v2 aes-256-cbc -in old.pem -out new.pem -passin pass:secret -passout pass:secret");
+
+        read(
+                curve.writeCertificate(temp.resolve("c.pem")),
+                temp.resolve("new.pem"),
+                Map.of("tls.key_password", "secret"));
+    }
+
+    private void openssl(String arguments) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder(Program.OPENSSL.require())
+                .directory(temp.toFile())
+                .redirectErrorStream(true);
+        builder.command().addAll(List.of(arguments.split(" ", -1)));
+        Process process = builder.start();
+        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), said);
+    }
+
+    @Test
+    void aRenewalNeedsWholeFilesThatAreValidNow() throws Exception {
+        Path certificate = rsa.writeCertificate(temp.resolve("c.pem"));
+        Path key = rsa.writeKey(temp.resolve("k.pem"));
+        Certificates inUse = read(certificate, key, Map.of());
+        Instant now = Instant.now();
+        assertNull(inUse.renewed(now));
+        curve.writeKey(key);
+        assertNull(inUse.renewed(now), "the key has come first");
+
+        String whole = Identity.pem("CERTIFICATE", curve.certificate().getEncoded());
+        for (int length : List.of(3, 20, 200, whole.length() - 2)) {
+            for (String before : List.of("", whole)) {
+                Files.writeString(certificate, before + whole.substring(0, length));
+                assertThrows(TlsException.class, () -> inUse.renewed(now));
+            }
+        }
+        Files.writeString(certificate, whole);
+        assertThrows(TlsException.class, () -> inUse.renewed(now.minus(Duration.ofDays(1))));
+        assertThrows(TlsException.class, () -> inUse.renewed(now.plus(Duration.ofDays(60))));
+        assertTrue(inUse.renewed(now).description().startsWith("CN=curve"));
+    }
+
+    @Test
+    void otherAuthoritiesForClientsAreARenewalToo() throws Exception {
+        Path authority = rsa.writeCertificate(temp.resolve("ca.pem"));
+        Certificates inUse = read(
+                rsa.writeCertificate(temp.resolve("c.pem")),
+                rsa.writeKey(temp.resolve("k.pem")),
+                Map.of("tls.client_ca", authority.toString(), "tls.client_auth", "required"));
+
+        curve.writeCertificate(authority);
+
+        assertEquals(ClientAuth.REQUIRED, inUse.renewed(Instant.now()).clientAuth());
     }
 
     /** The files were created with OpenSSL 3.0. */
@@ -102,7 +183,7 @@ class CertificatesTest {
             value = {
                 "certificate.pem, scrypt.pem, is encrypted with an algorithm that Java does not support, openssl pkcs8 -topk8 -v2",
                 "certificate.pem, des3.pem, is encrypted with an algorithm that Java does not support, openssl pkcs8 -topk8 -v2",
-                "certificate.pem, sec1-encrypted.pem, contains an old 'EC PRIVATE KEY', openssl pkcs8 -topk8 -nocrypt",
+                "certificate.pem, sec1-encrypted.pem, contains an encrypted 'EC PRIVATE KEY', openssl pkcs8 -topk8 -v2",
                 "certificate.pem, both.p12, is binary (DER or PKCS #12), openssl pkcs12 -nodes -in",
                 "secp256k1-certificate.pem, secp256k1-key.pem, cannot be used for TLS: Curve not, openssl genpkey"
             })

@@ -85,6 +85,7 @@ spec:
           ports:
             - { name: http, containerPort: 8080 }
             - { name: raft, containerPort: 9080 }
+          # The probes stay as they are with TLS, because the server also answers them in plain HTTP.
           # A large ledger takes a while to open, but the server answers meanwhile.
           startupProbe:
             httpGet: { path: /health/live, port: http }
@@ -94,6 +95,7 @@ spec:
             httpGet: { path: /health/live, port: http }
             periodSeconds: 10
             timeoutSeconds: 5
+          # With /health/readable, the service keeps sending requests to members with a full disk. See docs/proxy.md.
           readinessProbe:
             httpGet: { path: /health/ready, port: http }
             periodSeconds: 5

@@ -62,6 +62,7 @@ class ArchitectureTest {
     private static final Set<String> OF_NODE_FOR_FACES = Set.of(
             "status",
             "unready",
+            "unreadable",
             "stats",
             "cluster",
             "clock",

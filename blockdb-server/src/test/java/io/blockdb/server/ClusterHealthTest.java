@@ -79,6 +79,28 @@ class ClusterHealthTest {
                     health -> health.field("cause").contains("cluster recover"));
             assertEquals(503, lost.status());
             assertEquals("unhealthy", lost.field("status"));
+            await(() -> first.get("/health/readable"), readable -> readable.status() == 503);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    @Tag("full")
+    void membersWhoseDisksAreAllFullStayReadable(int shards) throws Exception {
+        try (Machines cluster = new Machines(root, shards, false)) {
+            cluster.form();
+            await(
+                    () -> cluster.members.get(0).send("POST", "/api/v1/put", "{'key':'k','value':'v'}"),
+                    Answer::succeeded);
+            // Less than the watermark, at which a server stops taking writes.
+            cluster.members.forEach(member -> member.disk.setUsable(100 << 20));
+            for (Machine member : cluster.members) {
+                await(() -> member.get("/health/ready"), ready -> ready.status() == 507);
+            }
+            for (Machine member : cluster.members) {
+                await(() -> member.get("/health/readable"), Answer::succeeded);
+                await(() -> member.get("/api/v1/get/k"), Answer::succeeded);
+            }
         }
     }
 

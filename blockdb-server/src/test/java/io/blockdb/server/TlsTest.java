@@ -1,10 +1,14 @@
 package io.blockdb.server;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.http.RunningServer;
+import io.blockdb.server.node.FaultyDisk;
 import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.server.security.tls.Identity;
 import java.io.IOException;
@@ -14,6 +18,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
@@ -70,6 +75,43 @@ class TlsTest {
 
             assertTrue(answer.startsWith("HTTP/1.1 400 "), answer);
             assertTrue(answer.contains("this port uses TLS: use https:// instead of http://"), answer);
+        }
+    }
+
+    @Test
+    void onlyTheShippedProbesNeedNoTls() throws Exception {
+        Identity identity = Identity.make(temp, "EC", "server");
+        List<String> probes = Pattern.compile("httpGet: \\{ path: (\\S+), port: http }")
+                .matcher(Files.readString(Path.of("../deploy/kubernetes/blockdb.yaml")))
+                .results()
+                .map(probe -> probe.group(1))
+                .toList();
+        assertEquals(3, probes.size());
+        FaultyDisk disk = new FaultyDisk();
+        ServerConfig config = settings(
+                identity, Map.of("tls.client_ca", temp.resolve("cert.pem").toString(), "tls.client_auth", "required"));
+        try (Server server = Server.listen(config, disk.environment())) {
+            server.node().awaitOpen();
+            RunningServer plain = RunningServer.at(server.port());
+            for (String probe : probes) {
+                RunningServer.Answer answer = plain.get(probe);
+                assertEquals(200, answer.status(), probe);
+                assertFalse(answer.head().contains("X-BlockDB-Node"), answer::head);
+            }
+            for (String other : List.of("/health", "/metrics", "/health/live/../../stats", "/stats?/health/live")) {
+                assertTrue(plain.get(other).body().contains("this port uses TLS"), other);
+            }
+            assertEquals(400, plain.post("/health/live", "{}").status());
+            String next = plain.get("/health/live HTTP/1.1\r\nHost: test\r\n\r\nGET /stats")
+                    .body();
+            assertTrue(
+                    next.contains("\"live\"") && next.contains("this port uses TLS"),
+                    "a second request of the connection: " + next);
+
+            disk.setUsable(1000);
+            RunningServer.Answer full = await(() -> plain.get("/health/ready"), answer -> answer.status() == 507);
+            assertEquals("ask with https:// for the cause", full.field("message"));
+            assertEquals(200, plain.get("/health/readable").status());
         }
     }
 

@@ -14,10 +14,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** gRPC's standard health service. It answers as {@code /health/ready} does, or as {@code /health/live}. */
+/** gRPC's standard health service. It answers as {@code /health/ready} does, or as the other two probes. */
 record HealthMethods(Node node) {
     /** The name to probe if a server that is recovering must not be restarted. */
     private static final String LIVENESS = "liveness";
+
+    /** The name to probe if a server that refuses writes should still get reads. */
+    private static final String READABLE = "readable";
 
     private static final long LOOK_SECONDS = 1;
 
@@ -39,6 +42,9 @@ record HealthMethods(Node node) {
     private ServingStatus status(String service) {
         if (service.equals(LIVENESS)) {
             return ServingStatus.SERVING;
+        }
+        if (service.equals(READABLE)) {
+            return node.unreadable().isEmpty() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
         }
         if (!service.isEmpty()
                 && !service.equals(

@@ -18,7 +18,15 @@ public final class HttpArguments {
     /** The context attribute that holds the {@link AccessGuard}. */
     static final String GUARD = "io.blockdb.guard";
 
+    /** The request attribute for {@link #isPlainProbe}. */
+    static final String PLAIN_PROBE = "io.blockdb.plain-probe";
+
     private HttpArguments() {}
+
+    /** Whether a probe has reached a TLS port without TLS. Its answer must name no member, file or cause. */
+    public static boolean isPlainProbe(Context ctx) {
+        return ctx.attribute(PLAIN_PROBE) != null;
+    }
 
     /** The way to the data for the caller of a request. */
     public static AccessGuard guard(Context ctx) {
@@ -34,12 +42,15 @@ public final class HttpArguments {
         return JsonBody.of(RequestBodyReader.of(ctx), known);
     }
 
-    /** The key at the end of the path, in the encoding that the query specifies. */
+    /**
+     * The key at the end of the path, in the encoding that the query specifies. Base64 may have the alphabet for URLs
+     * (RFC 4648, 5), because a proxy may merge the slashes of the standard one.
+     */
     public static byte[] key(Context ctx, JsonByteEncoding encoding) {
         byte[] bytes = PercentDecoder.decoded(KEY_IN_PATH, KeyPath.raw(ctx.path()));
         String text = PercentDecoder.utf8(KEY_IN_PATH, bytes);
         if (encoding == JsonByteEncoding.BASE64) {
-            bytes = encoding.decode(KEY_IN_PATH, text);
+            bytes = encoding.decode(KEY_IN_PATH, text.replace('_', '/').replace('-', '+'));
         }
         return NameValidator.checkedKey(bytes, "the key");
     }

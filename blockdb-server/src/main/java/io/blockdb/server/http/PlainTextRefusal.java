@@ -1,8 +1,10 @@
 package io.blockdb.server.http;
 
 import java.nio.ByteBuffer;
+import java.util.Set;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.Connection;
@@ -17,8 +19,13 @@ import org.eclipse.jetty.util.BufferUtil;
 /**
  * Tells clients that send plain HTTP to a TLS port to use https. The first byte is enough to decide: a handshake begins
  * with 22, a request with a letter. Jetty's own detector would keep a buffer for every silent connection.
+ *
+ * <p>Only the probes of a supervisor pass. Those of Kubernetes cannot show a client certificate, and the container image
+ * has no small program that speaks TLS.
  */
 final class PlainTextRefusal extends AbstractConnectionFactory {
+    private static final Set<String> PROBES = Set.of("/health/live", "/health/ready", "/health/readable");
+
     private final ConnectionFactory tls;
     private final ConnectionFactory plain;
 
@@ -30,13 +37,18 @@ final class PlainTextRefusal extends AbstractConnectionFactory {
         super("detect-tls");
         this.tls = tls;
         HttpConfiguration refusing = new HttpConfiguration(http);
-        refusing.addCustomizer(PlainTextRefusal::refuse);
+        refusing.addCustomizer(PlainTextRefusal::refuseUnlessProbe);
         this.plain = new KeyPathConnectionFactory(refusing, deadline);
         installBean(tls);
         installBean(plain);
     }
 
-    private static Request refuse(Request request, HttpFields.Mutable headers) {
+    private static Request refuseUnlessProbe(Request request, HttpFields.Mutable headers) {
+        if ((HttpMethod.GET.is(request.getMethod()) || HttpMethod.HEAD.is(request.getMethod()))
+                && PROBES.contains(String.valueOf(request.getHttpURI().getPathQuery()))) {
+            request.setAttribute(HttpArguments.PLAIN_PROBE, true);
+            return request;
+        }
         throw new HttpException.RuntimeException(
                 HttpStatus.BAD_REQUEST_400, "this port uses TLS: use https:// instead of http://");
     }

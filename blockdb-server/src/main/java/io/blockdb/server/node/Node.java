@@ -157,6 +157,15 @@ public interface Node extends Replica, AutoCloseable {
         return "";
     }
 
+    /** Why this node cannot answer current reads; empty if it can. A member needs a leader for them, and must follow it. */
+    default String unreadable() {
+        NodeStatus status = status();
+        if (!status.readable()) {
+            return "the database is not open: " + status.cause();
+        }
+        return leaderId().isEmpty() ? "this member knows no leader now" : unready();
+    }
+
     /**
      * What is wrong with the cluster.
      *

@@ -165,7 +165,7 @@ final class GrpcTest extends GrpcContract {
 
     @Test
     void healthIsReported() throws IOException {
-        for (String service : List.of("", "liveness", "blockdb.v1.BlockDbService")) {
+        for (String service : List.of("", "liveness", "readable", "blockdb.v1.BlockDbService")) {
             assertEquals(ServingStatus.SERVING, health("Check", service).next().getStatus());
         }
         refusal(Code.NOT_FOUND, () -> health("Check", "other").next());

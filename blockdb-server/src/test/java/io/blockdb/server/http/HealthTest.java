@@ -123,6 +123,7 @@ class HealthTest {
         assertEquals(507, refused.status(), refused::toString);
         assertEquals("DiskFull", refused.field("error"));
         assertEquals(200, server.get("/api/v1/get/a").status());
+        assertEquals("readable", server.get("/health/readable").field("status"));
         assertEquals("disk_full", server.get("/health").field("state"));
         disk.setUsable(-1);
         awaitStatus(200, "/health/ready");

@@ -145,6 +145,7 @@ class HttpRequestLoggerTest {
         disk.stall();
         begin();
         assertEquals(200, get("/health/live").status());
+        assertEquals(503, get("/health/readable").status());
         Answer ready = get("/health/ready");
         assertEquals(503, ready.status());
         assertEquals("starting", ready.field("state"));

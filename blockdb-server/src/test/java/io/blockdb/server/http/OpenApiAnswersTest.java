@@ -388,7 +388,7 @@ class OpenApiAnswersTest {
     }
 
     private void about() throws IOException {
-        for (String id : List.of("health", "live", "ready", "stats", "metrics", "clusterStatus", "clusterBalance")) {
+        for (String id : "health live ready readable stats metrics clusterStatus clusterBalance".split(" ", -1)) {
             ask(id).expect(200);
         }
         ask("metrics").header("Accept: application/json").expect(200);

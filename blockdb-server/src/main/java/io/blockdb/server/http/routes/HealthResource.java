@@ -6,6 +6,7 @@ import io.blockdb.db.Stats;
 import io.blockdb.server.admin.LedgerStatusReport;
 import io.blockdb.server.admin.ReportService;
 import io.blockdb.server.backup.BackupTask;
+import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpForwarder;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.Route;
@@ -41,6 +42,7 @@ record HealthResource(
                 new Route(HandlerType.GET, "/health", RouteAccess.OPEN, this::health),
                 new Route(HandlerType.GET, "/health/live", RouteAccess.OPEN, this::live),
                 new Route(HandlerType.GET, "/health/ready", RouteAccess.OPEN, this::ready),
+                new Route(HandlerType.GET, "/health/readable", RouteAccess.OPEN, this::readable),
                 new Route(HandlerType.GET, "/stats/duties", RouteAccess.AUDIT, this::duties));
     }
 
@@ -49,7 +51,9 @@ record HealthResource(
      * recovering. Clients find the leader among their addresses by the name in this response.
      */
     private void live(Context ctx) {
-        ctx.header(HttpForwarder.NODE, node.nodeId());
+        if (!HttpArguments.isPlainProbe(ctx)) {
+            ctx.header(HttpForwarder.NODE, node.nodeId());
+        }
         HttpReplies.success(ctx, json -> json.writeStringField("status", "live"));
     }
 
@@ -57,15 +61,30 @@ record HealthResource(
         NodeStatus status = node.status();
         String cause = status.ready() ? node.unready() : status.cause();
         if (!status.ready() || !cause.isEmpty()) {
-            throw new HttpProblem(
-                            status.state() == NodeStatus.State.DISK_FULL
-                                    ? HttpProblem.Kind.DISK_FULL
-                                    : HttpProblem.Kind.NOT_READY,
-                            cause)
-                    .with("state", state(status))
-                    .retryAfter(1);
+            throw failedProbe(
+                    ctx,
+                    status.state() == NodeStatus.State.DISK_FULL
+                            ? HttpProblem.Kind.DISK_FULL
+                            : HttpProblem.Kind.NOT_READY,
+                    status,
+                    cause);
         }
         HttpReplies.success(ctx, json -> json.writeStringField("status", "ready"));
+    }
+
+    /** For a load balancer, which should keep sending reads to a server that only refuses writes. */
+    private void readable(Context ctx) {
+        String cause = node.unreadable();
+        if (!cause.isEmpty()) {
+            throw failedProbe(ctx, HttpProblem.Kind.NOT_READY, node.status(), cause);
+        }
+        HttpReplies.success(ctx, json -> json.writeStringField("status", "readable"));
+    }
+
+    private static HttpProblem failedProbe(Context ctx, HttpProblem.Kind kind, NodeStatus status, String cause) {
+        return new HttpProblem(kind, HttpArguments.isPlainProbe(ctx) ? "ask with https:// for the cause" : cause)
+                .with("state", state(status))
+                .retryAfter(1);
     }
 
     private void health(Context ctx) {

@@ -13,6 +13,7 @@ import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.io.FileSystem;
 import io.blockdb.io.Windows;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -123,7 +124,7 @@ public final class DemoCommand extends SentenceCommand {
             return false;
         }
         try (Stream<Path> files = Files.list(path)) {
-            return files.findAny().isEmpty();
+            return files.allMatch(file -> file.endsWith(FileSystem.LOST_AND_FOUND));
         }
     }
 

@@ -54,7 +54,7 @@ public final class LimitSettings {
                     "requests are always served.");
     public static final Setting<Integer> WATCHERS_PER_ADDRESS = TABLE.declare(
                     "watchers_per_address", whole(1, 1_000_000), "5000")
-            .help("Live feeds for one address (IPv6: one /64). Behind a proxy, all clients have the proxy's address.");
+            .help("Live feeds for one address (IPv6: one /64). Behind a proxy, set server.trusted_proxies.");
     public static final Setting<Integer> WATCH_BACKLOG = TABLE.declare("watch_backlog", smallSize(KB, 64 * MB), "256KB")
             .help("Size of the events buffered in memory for one feed. A slower client gets the rest from the ledger.");
     public static final Setting<Duration> WATCH_HEARTBEAT =

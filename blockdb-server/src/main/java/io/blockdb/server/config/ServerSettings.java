@@ -79,6 +79,15 @@ public final class ServerSettings {
                     "to callers who are not logged in. A server on a loopback address refuses them under any other name that",
                     "contains a dot, because any web page can point a name of its own to that address. On other addresses, []",
                     "accepts every name.");
+    public static final Setting<List<AddressRange>> TRUSTED_PROXIES = TABLE.declare(
+                    "trusted_proxies",
+                    list(
+                            "a list of IP addresses or networks such as [\"127.0.0.1\", \"10.0.0.0/24\"]",
+                            AddressRange::parse),
+                    "")
+            .help(
+                    "Addresses or networks of the proxies that append their caller to X-Forwarded-For, such as \"10.0.0.0/24\".",
+                    "Lock-outs, limits and logs then use the client's address. The server ignores that header from anybody else.");
     public static final Setting<Boolean> ENABLE_COMPRESSION = TABLE.declare("enable_compression", TRUE_OR_FALSE, "true")
             .flag("--disable-compression")
             .help("Whether responses are compressed for clients that accept it.");

@@ -6,6 +6,7 @@ import com.google.protobuf.Parser;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.net.RequestLog;
 import io.blockdb.server.security.AccessGuard;
+import io.blockdb.server.security.ClientAddressGroups;
 import io.blockdb.server.security.LockedOutException;
 import io.blockdb.server.security.ReadLog;
 import io.blockdb.server.security.RequestMetadata;
@@ -163,7 +164,7 @@ final class GrpcCall implements Stream.Listener {
     /** Counts the call as a live feed instead of a request. */
     void becomeWatcher() {
         memory.keep();
-        moveTo(server.traffic.limits().beginWatch(connection.address));
+        moveTo(server.traffic.limits().beginWatch(ClientAddressGroups.of(facts.source())));
     }
 
     private void moveTo(Runnable other) {
@@ -352,7 +353,7 @@ final class GrpcCall implements Stream.Listener {
 
     /** Counts the call among the requests in progress. */
     void acquirePermit() {
-        moveTo(server.traffic.limits().begin(connection.address));
+        moveTo(server.traffic.limits().begin(ClientAddressGroups.of(facts.source())));
     }
 
     void admit(AccessGuard admitted) {

@@ -1,6 +1,6 @@
 package io.blockdb.server.grpc;
 
-import io.blockdb.server.security.ClientAddressGroups;
+import java.net.InetAddress;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -10,11 +10,8 @@ final class GrpcConnection {
     /** Runs their short tasks, one at a time and in order. It must never wait. */
     final CallLoop lane;
 
-    /** The client's address. */
-    final String source;
-
-    /** The same, as the limits count it. */
-    final String address;
+    /** The other end. If it is a proxy, each call may come from another client. */
+    final InetAddress peer;
 
     /** Bytes of messages that Jetty has yet to write. Only for the lane. */
     long unsent;
@@ -23,11 +20,10 @@ final class GrpcConnection {
     private final Queue<Runnable> writes = new ConcurrentLinkedQueue<>();
     private boolean scheduled;
 
-    GrpcConnection(CallLoop loop, Executor afterReading, String source) {
+    GrpcConnection(CallLoop loop, Executor afterReading, InetAddress peer) {
         this.afterReading = afterReading;
         this.lane = loop;
-        this.source = source;
-        this.address = ClientAddressGroups.of(source);
+        this.peer = peer;
     }
 
     /** Runs a task in the lane, together with those of everything else that has just arrived. */

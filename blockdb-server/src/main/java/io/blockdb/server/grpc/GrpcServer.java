@@ -12,6 +12,7 @@ import io.blockdb.server.security.RequestMetadata;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.Task;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -102,9 +103,9 @@ public final class GrpcServer implements Http2Protocol {
     }
 
     @Override
-    public BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source, Executor afterReading) {
+    public BiFunction<Stream, HeadersFrame, Stream.Listener> connected(InetAddress peer, Executor afterReading) {
         int number = Math.floorMod(connections.getAndIncrement(), lanes.size());
-        GrpcConnection connection = new GrpcConnection(lanes.get(number), afterReading, source);
+        GrpcConnection connection = new GrpcConnection(lanes.get(number), afterReading, peer);
         return (stream, frame) -> begin(connection, stream, frame);
     }
 
@@ -134,7 +135,7 @@ public final class GrpcServer implements Http2Protocol {
                 traffic.log().id(headers.get("x-request-id")),
                 "POST",
                 path,
-                connection.source,
+                traffic.proxies().clientAddress(connection.peer, headers),
                 headers.get(HttpHeader.AUTHORIZATION));
         GrpcMethod method = methods().get(path);
         String encoding = headers.get("grpc-encoding");

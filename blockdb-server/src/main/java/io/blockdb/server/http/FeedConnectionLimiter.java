@@ -150,7 +150,7 @@ public final class FeedConnectionLimiter {
         }
         Permit permit;
         try {
-            permit = new Permit(limits.beginWatch(ClientAddressGroups.of(Request.getRemoteAddr(request))));
+            permit = new Permit(limits.beginWatch(ClientAddressGroups.of(ClientAddress.of(request))));
         } catch (StoreException e) {
             return tooMany(String.valueOf(e.getMessage()));
         }

@@ -21,7 +21,6 @@ import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.util.HostPort;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,9 +62,9 @@ final class GrpcConnectionFactory extends AbstractHTTP2ServerConnectionFactory i
 
     @Override
     protected ServerSessionListener newSessionListener(Connector connector, EndPoint endPoint) {
-        InetAddress client = ((InetSocketAddress) endPoint.getRemoteSocketAddress()).getAddress();
+        InetAddress peer = ((InetSocketAddress) endPoint.getRemoteSocketAddress()).getAddress();
         BiFunction<Stream, HeadersFrame, Stream.Listener> calls =
-                grpc.connected(HostPort.normalizeHost(client.getHostAddress()), HttpConnector.readInSelector(endPoint));
+                grpc.connected(peer, HttpConnector.readInSelector(endPoint));
         return new ServerSessionListener() {
             @Override
             public Map<Integer, Integer> onPreface(Session session) {

@@ -13,7 +13,6 @@ import io.javalin.http.Context;
 import io.javalin.security.RouteRole;
 import java.io.IOException;
 import java.util.Set;
-import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,12 +38,11 @@ public final class HttpAuthorizer {
     public static RequestMetadata facts(Context ctx) {
         RequestMetadata known = ctx.attribute(FACTS);
         if (known == null) {
-            String relayed = HttpForwarder.relayed(ctx, HttpForwarder.SOURCE);
             known = new RequestMetadata(
                     RequestIds.of(ctx),
                     ctx.method().name(),
                     KeyPath.shown(ctx.path()),
-                    relayed == null ? Request.getRemoteAddr(JettyAccess.request(ctx)) : relayed,
+                    ClientAddress.of(JettyAccess.request(ctx)),
                     ctx.header("Authorization"));
             ctx.attribute(FACTS, known);
         }

@@ -94,7 +94,7 @@ public final class HttpForwarder {
     }
 
     /** What a member says about the client for which it has passed on a request. Null if that comes from a client. */
-    static @Nullable String relayed(Context ctx, String header) {
+    private static @Nullable String relayed(Context ctx, String header) {
         String named = ctx.header(header);
         return named != null
                         && JettyAccess.request(ctx).getConnectionMetaData().getConnector()

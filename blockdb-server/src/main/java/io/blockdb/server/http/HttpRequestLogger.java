@@ -36,7 +36,7 @@ record HttpRequestLogger(RequestLog requests) implements org.eclipse.jetty.serve
                 String.valueOf(response.getHeaders().get(RequestIds.HEADER)),
                 String.valueOf(request.getMethod()),
                 path == null ? "-" : KeyPath.shown(path),
-                Request.getRemoteAddr(request),
+                ClientAddress.of(request),
                 null);
     }
 }

@@ -26,7 +26,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
-import org.eclipse.jetty.server.Request;
 
 /**
  * All routes, and what happens before and after each request.
@@ -131,7 +130,7 @@ public final class HttpRouter {
         // The member that has passed on a request has counted it for its address.
         String address = HttpForwarder.principal(ctx) != null
                 ? RequestIds.of(ctx)
-                : ClientAddressGroups.of(Request.getRemoteAddr(JettyAccess.request(ctx)));
+                : ClientAddressGroups.of(ClientAddress.of(JettyAccess.request(ctx)));
         Runnable end = traffic.limits().begin(address);
         RequestMemory counted = new RequestMemory(ctx, memory, traffic.limits());
         Runnable release = () -> {

@@ -133,6 +133,7 @@ public final class HttpServer implements AutoCloseable {
         config.http.compressionStrategy = CompressionStrategy.NONE; // Delivery compresses.
         config.jetty.threadPool = traffic.pool();
         config.jetty.modifyHttpConfiguration(this::limit);
+        config.jetty.modifyHttpConfiguration(http -> http.addCustomizer(new ClientAddress(traffic.proxies())));
         config.jetty.modifyServer(this::wrap);
         config.jetty.addConnector(this::connector);
         if (forwarder.isNeeded()) {

@@ -1,5 +1,6 @@
 package io.blockdb.server.net;
 
+import java.net.InetAddress;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import org.eclipse.jetty.http2.api.Stream;
@@ -14,8 +15,8 @@ public interface Http2Protocol {
     /**
      * Called for each new connection. The result takes each of its streams, and must not block.
      *
-     * @param source the client's address
+     * @param peer the other end of the connection, which may be a proxy
      * @param afterReading runs a task that does not block, once all connections that are ready were read
      */
-    BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source, Executor afterReading);
+    BiFunction<Stream, HeadersFrame, Stream.Listener> connected(InetAddress peer, Executor afterReading);
 }

@@ -14,8 +14,9 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
  * @param pool the threads of the port; the HTTP server starts and stops them
  * @param limits counts the requests in progress
  * @param log records the requests that have ended
+ * @param proxies finds the address of a request's client
  */
-public record SharedPortResources(QueuedThreadPool pool, RequestLimits limits, RequestLog log) {
+public record SharedPortResources(QueuedThreadPool pool, RequestLimits limits, RequestLog log, TrustedProxies proxies) {
     private static final int THREADS_MIN = 8;
 
     /** Uses one virtual thread for each request if the JDK has them. Slow clients then occupy no platform thread. */
@@ -27,7 +28,11 @@ public record SharedPortResources(QueuedThreadPool pool, RequestLimits limits, R
         }
         RequestLimits limits = new RequestLimits(config);
         metrics.gauge("blockdb_http_requests_in_flight", "Requests in progress.", limits::inFlight);
-        return new SharedPortResources(pool, limits, new RequestLog(metrics, config.get(LoggingSettings.SLOW_REQUEST)));
+        return new SharedPortResources(
+                pool,
+                limits,
+                new RequestLog(metrics, config.get(LoggingSettings.SLOW_REQUEST)),
+                new TrustedProxies(config.get(ServerSettings.TRUSTED_PROXIES)));
     }
 
     /** Runs tasks that may block. */

@@ -60,6 +60,7 @@ public final class GrpcClient implements AutoCloseable {
     private final ManagedChannel channel;
     private final String authorization;
     private final CallOptions options;
+    private final String forwardedFor;
 
     public GrpcClient(int port) {
         this(port, InsecureChannelCredentials.create());
@@ -73,22 +74,29 @@ public final class GrpcClient implements AutoCloseable {
                         .maxInboundMessageSize(16 << 20)
                         .build(),
                 null,
-                CallOptions.DEFAULT);
+                CallOptions.DEFAULT,
+                null);
     }
 
-    private GrpcClient(ManagedChannel channel, String authorization, CallOptions options) {
+    private GrpcClient(ManagedChannel channel, String authorization, CallOptions options, String forwardedFor) {
         this.channel = channel;
         this.authorization = authorization;
         this.options = options;
+        this.forwardedFor = forwardedFor;
     }
 
     /** The same connection with credentials; null for none. */
     public GrpcClient as(String credentials) {
-        return new GrpcClient(channel, credentials, options);
+        return new GrpcClient(channel, credentials, options, forwardedFor);
     }
 
     public GrpcClient with(CallOptions others) {
-        return new GrpcClient(channel, authorization, others);
+        return new GrpcClient(channel, authorization, others, forwardedFor);
+    }
+
+    /** The same connection, with the header of a proxy. */
+    GrpcClient forwardedFor(String client) {
+        return new GrpcClient(channel, authorization, options, client);
     }
 
     static ByteString bytes(String text) {
@@ -168,6 +176,9 @@ public final class GrpcClient implements AutoCloseable {
         Metadata headers = new Metadata();
         if (authorization != null) {
             headers.put(text("authorization"), authorization);
+        }
+        if (forwardedFor != null) {
+            headers.put(text("x-forwarded-for"), forwardedFor);
         }
         exchange.call.start(exchange, headers);
         return exchange;

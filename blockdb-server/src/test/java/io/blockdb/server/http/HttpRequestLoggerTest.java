@@ -65,7 +65,8 @@ class HttpRequestLoggerTest {
             }
             ctx.result("done");
         });
-        Map<String, String> settings = Map.of("server.port", "0", "logging.slow_request", SLOW_MILLIS + "ms");
+        Map<String, String> settings = Map.of(
+                "server.port", "0", "logging.slow_request", SLOW_MILLIS + "ms", "server.trusted_proxies", "127.0.0.1");
         server = new FaultyServer(disk, temp.resolve("db"), settings, List.of(slow));
     }
 
@@ -98,6 +99,14 @@ class HttpRequestLoggerTest {
                 return String.valueOf(line);
             }
         }
+    }
+
+    @Test
+    void theLogNamesTheClientBehindAProxy() throws Exception {
+        serve();
+        get("/slow/one", "X-Forwarded-For: 192.0.2.5");
+        String line = line("io.blockdb.slow GET /slow/one");
+        assertTrue(line.endsWith(" from 192.0.2.5"), line);
     }
 
     @Test

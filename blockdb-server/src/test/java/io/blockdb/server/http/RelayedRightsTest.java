@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,7 +46,13 @@ final class RelayedRightsTest {
                 ShardedServers cluster = new ShardedServers(
                         temp,
                         4,
-                        reads.settings(Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "true")))) {
+                        reads.settings(Map.of(
+                                "auth.enabled",
+                                "true",
+                                "auth.require_auth_for_reads",
+                                "true",
+                                "server.trusted_proxies",
+                                "127.0.0.1")))) {
             cluster.growTo(4, admin);
             RunningServer member = cluster.member(IntStream.range(0, 4)
                     .filter(each -> !cluster.holds(each, 1))
@@ -76,7 +83,8 @@ final class RelayedRightsTest {
                 }
             }
             String forwarded = "/api/v1/get/" + cluster.key("open", "k", 1) + "?table=open";
-            assertEquals(LONG, field(member.get(forwarded, reader), "value"));
+            assertEquals(LONG, field(member.get(forwarded, reader, "X-Forwarded-For: 192.0.2.5"), "value"));
+            assertEquals(Set.of("192.0.2.5"), reads.sources());
             assertEquals(403, member.get("/api/v1/scan?table=_parts", admin).status());
             transactions(member, reader, admin);
             assertEquals(

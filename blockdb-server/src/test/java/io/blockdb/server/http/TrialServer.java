@@ -109,6 +109,10 @@ public final class TrialServer implements AutoCloseable {
         node = EmbeddedNode.open(directory, options, "node1", "127.0.0.1:0");
         Node failing = (Node) Proxy.newProxyInstance(
                 Node.class.getClassLoader(), new Class<?>[] {Node.class}, (self, method, arguments) -> {
+                    if (method.getName().equals("unreadable")) {
+                        // It must see the failing status.
+                        return InvocationHandler.invokeDefault(self, method);
+                    }
                     Hold held = hold;
                     if (held != null && method.getName().equals("database") && isAskedBy(held.who())) {
                         hold = null;

@@ -12,7 +12,9 @@ import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
 
 /** Collects the log of reads of the servers in this process. Their tests store the value {@code secret}. */
@@ -62,6 +64,13 @@ public final class RecordedReads extends AppenderBase<ILoggingEvent> implements 
     /** The keys of the lines since the last check. */
     public List<String> keys() {
         return lines.stream().map(line -> line.replaceFirst(".* key=", "")).toList();
+    }
+
+    /** The clients' addresses in the lines since the last check. */
+    public Set<String> sources() {
+        return lines.stream()
+                .map(line -> line.replaceFirst(".*? source=(\\S+).*", "$1"))
+                .collect(Collectors.toSet());
     }
 
     /** As {@link #checkAtLeastOnce}, and no line may repeat. */

@@ -12,6 +12,7 @@ groups:
         annotations:
           summary: "The follower {{ $labels.follower }} has stopped or hangs"
           description: "PostgreSQL keeps its log meanwhile. The follower's last messages give the cause."
+          runbook_url: docs/runbook.md#blockdbfollowerstopped
 
       - alert: BlockDBFollowerBehind
         expr: min by (follower) (blockdb_follow_lag_seconds and time() - blockdb_follow_updated_timestamp_seconds <= 300) > 300
@@ -21,6 +22,7 @@ groups:
         annotations:
           summary: "The follower {{ $labels.follower }} is more than five minutes behind"
           description: "It is too slow, or cannot reach PostgreSQL or BlockDB. See 'blockdb-cli follow --status'."
+          runbook_url: docs/runbook.md#blockdbfollowerbehind
 
       - alert: BlockDBFollowerRetainsLog
         # Half of max_slot_wal_keep_size, or 1 GiB without that limit: where the follower itself warns.
@@ -33,6 +35,7 @@ groups:
         annotations:
           summary: "PostgreSQL keeps much log for the follower {{ $labels.follower }}"
           description: "Its disk fills up, or it gives up the slot. Let the follower catch up, and end long transactions."
+          runbook_url: docs/runbook.md#blockdbfollowerretainslog
 
       - alert: BlockDBFollowerNeedsOperator
         expr: blockdb_follow_waiting_tables > 0
@@ -42,3 +45,4 @@ groups:
         annotations:
           summary: "The follower {{ $labels.follower }} has tables that wait for a person"
           description: "'blockdb-cli follow --status' names them, and says what to do."
+          runbook_url: docs/runbook.md#blockdbfollowerneedsoperator

@@ -20,6 +20,8 @@ const TIMER_MAX = 2 ** 31 - 1;
 
 /**
  * The route of a key. The key travels in base64, because fetch removes segments such as ".." from a path.
+ * A proxy may merge adjacent slashes, even escaped ones, and so ask for another key. Such a key gets the alphabet for
+ * URLs. The others keep the one that 0.3.0 knows.
  *
  * @param {string} route
  * @param {string} table
@@ -28,7 +30,9 @@ const TIMER_MAX = 2 ** 31 - 1;
  * @returns {Call}
  */
 export function keyRoute(route, table, key, query = {}) {
-  return { path: `${route}/${encodeURIComponent(toBase64(key))}`, query: { table, encoding: "base64", ...query } };
+  const standard = toBase64(key);
+  const segment = `/${standard}`.includes("//") ? standard.replaceAll("/", "_").replaceAll("+", "-") : standard;
+  return { path: `${route}/${encodeURIComponent(segment)}`, query: { table, encoding: "base64", ...query } };
 }
 
 /**

@@ -66,7 +66,16 @@ class Request:
 
 
 def about_key(route: str, table: str, key: bytes, **query: object) -> Request:
-    return Request(f"{route}/{escaped(key)}", {"table": table, "encoding": "base64", **query})
+    return Request(f"{route}/{key_segment(key)}", {"table": table, "encoding": "base64", **query})
+
+
+def key_segment(key: bytes) -> str:
+    """A key in a path.
+
+    A proxy may merge adjacent slashes, even escaped ones, and so ask for another key. Such a key gets the alphabet for
+    URLs. The others keep the one that 0.3.0 knows.
+    """
+    return escaped(base64.urlsafe_b64encode(key).decode() if "//" in f"/{encoded(key)}" else key)
 
 
 def given(fields: Mapping[str, object]) -> dict[str, object]:

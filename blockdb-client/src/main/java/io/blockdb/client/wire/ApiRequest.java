@@ -61,13 +61,23 @@ public final class ApiRequest {
         return new ApiRequest("DELETE", path, null, repeat);
     }
 
-    /** Appends a key to the path, and names its table. */
+    /**
+     * Appends a key to the path, and names its table. A proxy may merge adjacent slashes, even escaped ones, and so ask
+     * for another key. Such a key gets the alphabet for URLs. The others keep the one that 0.3.0 knows.
+     */
     ApiRequest key(TableName table, byte[] key) {
-        return segment(base64(key)).with("encoding", "base64").with("table", table);
+        String standard = base64(key);
+        boolean mergeable = standard.startsWith("/") || standard.contains("//");
+        return segment(mergeable ? Base64.getUrlEncoder().encodeToString(key) : standard)
+                .with("encoding", "base64")
+                .with("table", table);
     }
 
-    /** Appends a text to the path. */
+    /** Appends a text to the path. A proxy may resolve dots, even escaped ones, and so call another route. */
     ApiRequest segment(String text) {
+        if (("/" + text).contains("/../")) {
+            throw new IllegalArgumentException("expected a name or an id, but '" + text + "' is a relative path");
+        }
         path.append('/').append(escaped(text));
         return this;
     }

@@ -29,6 +29,7 @@ import io.blockdb.cli.export.ExportCommand;
 import io.blockdb.cli.follow.FollowCommand;
 import io.blockdb.cli.imports.BatchCommand;
 import io.blockdb.cli.imports.ImportCommand;
+import io.blockdb.cli.init.InitCommand;
 import io.blockdb.cli.mirror.MirrorCommand;
 import io.blockdb.cli.options.AttachedValueCheck;
 import io.blockdb.cli.options.BaseCommand;
@@ -71,6 +72,7 @@ public final class CommandTree {
     /** The commands of the short help, which must fit on a screen of 24 lines. */
     private static final List<String> EVERYDAY = List.of(
             "demo",
+            "init",
             "put",
             "get",
             "scan",
@@ -109,7 +111,7 @@ public final class CommandTree {
                         "prove-consistency",
                         "erase",
                         "hold"));
-        GROUPS.put("Maintenance", List.of("stats", "auth", "cluster", "backup", "restore", "doctor", "bench"));
+        GROUPS.put("Maintenance", List.of("init", "stats", "auth", "cluster", "backup", "restore", "doctor", "bench"));
         GROUPS.put("Other", List.of("demo", "interactive", "completion", "help"));
         GROUPS.put(
                 "Like 'check', for one kind of file",
@@ -175,7 +177,8 @@ public final class CommandTree {
     }
 
     private static String overview(Help help) {
-        StringBuilder text = new StringBuilder(help.header() + help.synopsisHeading() + help.customSynopsis() + "\n");
+        StringBuilder text =
+                new StringBuilder(help.header().strip() + "\n" + help.synopsisHeading() + help.customSynopsis() + "\n");
         for (String name : EVERYDAY) {
             CommandLine command =
                     Objects.requireNonNull(help.commandSpec().subcommands().get(name));
@@ -266,6 +269,8 @@ public final class CommandTree {
                 return new BackupCommand();
             case "restore":
                 return new RestoreCommand();
+            case "init":
+                return new InitCommand();
             case "stats":
                 return new StatsCommand();
             case "auth":

@@ -44,6 +44,7 @@ class ArchitectureTest {
                     ".cluster",
                     ".demo",
                     ".doctor",
+                    ".init",
                     ".mirror"),
             List.of(""));
 
@@ -77,6 +78,7 @@ class ArchitectureTest {
                 "picocli..",
                 "org.jline..",
                 "org.postgresql..",
+                "org.bouncycastle..",
                 "com.fasterxml.jackson.core..",
                 "org.jspecify.annotations..",
                 "com.google.errorprone.annotations..",
@@ -84,7 +86,7 @@ class ArchitectureTest {
         classes()
                 .should()
                 .onlyDependOnClassesThat(DescribedPredicate.describe(
-                        "belong to the engine's public classes, the JDK, picocli, JLine, pgjdbc or Jackson's core",
+                        "belong to the engine's public classes, the JDK, picocli, JLine, pgjdbc, Bouncy Castle or Jackson's core",
                         type -> type.getBaseComponentType().isPrimitive()
                                 || allowed.test(type.getBaseComponentType())
                                 || type.getFullName().equals("io.blockdb.ledger.DiskFullException")

@@ -1,0 +1,119 @@
+package io.blockdb.cli.init;
+
+import static io.blockdb.cli.init.StagedFolder.createPrivate;
+import static io.blockdb.cli.init.StagedFolder.write;
+import static io.blockdb.cli.init.StagedFolder.writeSecret;
+
+import io.blockdb.access.Grant;
+import io.blockdb.access.Principal;
+import io.blockdb.access.Role;
+import io.blockdb.cli.backend.Accounts;
+import io.blockdb.cli.backend.EmbeddedAccounts;
+import io.blockdb.db.BackupEncryption;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.Options;
+import io.blockdb.service.SavedKeys;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+
+/** Writes the files of a {@link Plan} into an empty folder. */
+final class FolderWriter {
+    static final String ADMIN = "root";
+
+    private static final int SECRET_BYTES = 32;
+
+    private final Plan plan;
+    private final Path top;
+    private final Path keep;
+
+    FolderWriter(Plan plan, Path top) {
+        this.plan = plan;
+        this.top = top;
+        this.keep = top.resolve(Layout.KEEP);
+    }
+
+    void writeAll(Instant now) throws IOException, GeneralSecurityException {
+        createPrivate(keep);
+        Map<String, String> secrets = sharedSecrets();
+        for (Plan.Server server : plan.servers()) {
+            for (Path folder : folderAndCopy(server)) {
+                if (!folder.equals(top)) {
+                    createPrivate(folder);
+                }
+                write(folder.resolve(Layout.SETTINGS), SettingsText.of(plan, server));
+                for (Map.Entry<String, String> secret : secrets.entrySet()) {
+                    writeSecret(folder.resolve(secret.getKey()), secret.getValue());
+                }
+            }
+        }
+        if (plan.given() == null) {
+            issueCertificates(now);
+        }
+        createLedger(plan.servers().get(0), now);
+    }
+
+    private List<Path> folderAndCopy(Plan.Server server) {
+        return List.of(plan.folder(top, server), keep.resolve(server.peer().id()));
+    }
+
+    /** The secrets that all servers have, by the names of their files. */
+    private Map<String, String> sharedSecrets() throws IOException {
+        Map<String, String> secrets = new HashMap<>();
+        if (plan.backupUrl() != null) {
+            Path file = keep.resolve(Layout.BACKUP_KEY);
+            BackupEncryption.generate(file, false);
+            secrets.put(Layout.BACKUP_KEY, Files.readString(file));
+            Files.delete(file); // The copy of each server's folder will have it.
+        }
+        if (plan.isCluster()) {
+            byte[] secret = new byte[SECRET_BYTES];
+            new SecureRandom().nextBytes(secret);
+            secrets.put(Layout.CLUSTER_SECRET, HexFormat.of().formatHex(secret) + "\n");
+        }
+        return secrets;
+    }
+
+    /** No server gets the authority's key, so a thief of one machine cannot issue certificates. */
+    private void issueCertificates(Instant now) throws IOException, GeneralSecurityException {
+        CertificateAuthority authority = CertificateAuthority.create(now);
+        write(keep.resolve(Layout.AUTHORITY), authority.root().certificatePem());
+        writeSecret(keep.resolve(Layout.AUTHORITY_KEY), authority.root().keyPem());
+        for (Plan.Server server : plan.servers()) {
+            CertifiedKey issued = authority.issue(server.hosts(), now);
+            for (Path folder : folderAndCopy(server)) {
+                write(folder.resolve(Layout.AUTHORITY), authority.root().certificatePem());
+                writeCertificate(folder, issued);
+            }
+        }
+    }
+
+    static void writeCertificate(Path folder, CertifiedKey issued) throws IOException, GeneralSecurityException {
+        write(folder.resolve(Layout.CERTIFICATE), issued.certificatePem());
+        writeSecret(folder.resolve(Layout.KEY), issued.keyPem());
+    }
+
+    /** The other members copy this ledger at their first start, and then make signing keys of their own. */
+    private void createLedger(Plan.Server first, Instant now) throws IOException {
+        Path data = createPrivate(plan.folder(top, first).resolve(Layout.DATA));
+        try (BlockDb db =
+                BlockDb.open(data, Options.defaults().withNodeName(first.peer().id()))) {
+            Accounts accounts = new EmbeddedAccounts(db.principals(), InstantSource.fixed(now));
+            Principal admin = accounts.add(ADMIN, List.of(Grant.of(Role.ADMIN)));
+            // The token has no end, because a restore may need it after years.
+            String token = accounts.createToken(admin.id(), "init", 0).secret();
+            writeSecret(keep.resolve(Layout.ADMIN_TOKEN), token + "\n");
+            List<LedgerKey> keys = db.keys();
+            SavedKeys.inLedger(data, keys).saveTo(keep.resolve(Layout.SIGNING_KEYS), keys.get(0));
+        }
+    }
+}

@@ -1,0 +1,141 @@
+package io.blockdb.cli.init;
+
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import io.blockdb.tls.PemFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code init}: prepares the folder of a secure server, those of a cluster, or one with a renewed certificate. */
+@Command(
+        name = "init",
+        description = "Prepare a secure server or cluster for production.",
+        footer = {
+            "",
+            "Writes the settings, a certificate, and a ledger with its first admin. Then it prints the next steps.",
+            "It asks nothing, overwrites nothing, and contacts no other machine. See docs/production.md.",
+            "",
+            "Examples:",
+            "  blockdb-cli init books --host db.example.com --backup-url s3://books/db",
+            "  blockdb-cli init books --peers node1:db1:8080,node2:db2:8080,node3:db3:8080",
+            "  blockdb-cli init renewed --renew keep/node1"
+        })
+public final class InitCommand extends BaseCommand {
+    @Parameters(paramLabel = "DIR", description = "A new or empty folder.")
+    private Path directory;
+
+    @Mixin
+    private PlanOptions options;
+
+    @Option(
+            names = "--renew",
+            paramLabel = "FOLDER",
+            description = "Write only a new certificate and its key. FOLDER is the server's copy in the folder 'keep'."
+                    + " The names stay, unless you give --host.")
+    private @Nullable Path renew;
+
+    @Override
+    public Integer call() throws IOException {
+        refuseOptionsWithoutEffect();
+        if (directory.toString().isEmpty()) {
+            throw new UsageException("DIR is empty: name a folder");
+        }
+        Path top = directory.toAbsolutePath().normalize();
+        Instant now = session().clock().instant();
+        try {
+            for (String line : renew == null ? prepare(top, now) : renew(renew, top, now)) {
+                out().line(Text.printable(line));
+            }
+        } catch (GeneralSecurityException e) {
+            throw new IOException("Java cannot make or read the certificate: " + e.getMessage(), e);
+        }
+        return ExitCode.DONE;
+    }
+
+    /** Whoever gives {@code --signer} or {@code --tls-cert} must not believe that the server will use it. */
+    private void refuseOptionsWithoutEffect() {
+        List<OptionSpec> given =
+                new ArrayList<>(spec().root().commandLine().getParseResult().matchedOptions());
+        given.addAll(spec().commandLine().getParseResult().matchedOptions());
+        for (OptionSpec option : given) {
+            String name = option.longestName();
+            if (List.of("--color", "--debug", "--renew", "--host").contains(name)) {
+                continue;
+            }
+            if (spec().root().findOption(name) != null) {
+                throw new UsageException("init does not take " + name + ". 'help init' lists its options. Put other"
+                        + " settings into " + Layout.SETTINGS + " afterwards");
+            }
+            if (renew != null) {
+                throw new UsageException("--renew writes only a certificate: leave out " + name);
+            }
+        }
+    }
+
+    private List<String> prepare(Path top, Instant now) throws IOException, GeneralSecurityException {
+        Plan plan = options.plan(top, password(), now);
+        try (StagedFolder folder = new StagedFolder(top)) {
+            new FolderWriter(plan, folder.path()).writeAll(now);
+            folder.complete();
+        }
+        return NextSteps.of(plan, top, now);
+    }
+
+    private List<String> renew(Path kept, Path top, Instant now) throws IOException, GeneralSecurityException {
+        CertificateAuthority authority = authorityBeside(kept.toRealPath(), now);
+        List<Host> hosts = options.hosts();
+        if (hosts.isEmpty()) {
+            Path former = kept.resolve(Layout.CERTIFICATE);
+            for (String name : Host.namesIn(PemFile.read(former).certificates().get(0))) {
+                hosts.add(Host.parse(former.toString(), name));
+            }
+        }
+        CertifiedKey issued = authority.issue(hosts, now);
+        try (StagedFolder folder = new StagedFolder(top)) {
+            FolderWriter.writeCertificate(folder.path(), issued);
+            folder.complete();
+        }
+        return List.of(
+                "Wrote a certificate for " + String.join(", ", Host.namesIn(issued.certificate())) + ", valid until "
+                        + NextSteps.day(issued.end()) + ".",
+                "Copy both files of " + top + " into the server's folder, and into " + kept + ".",
+                "The server needs no restart, and its clients need no change.");
+    }
+
+    private CertificateAuthority authorityBeside(Path kept, Instant now) throws IOException, GeneralSecurityException {
+        Path certificate = kept.resolveSibling(Layout.AUTHORITY);
+        Path key = kept.resolveSibling(Layout.AUTHORITY_KEY);
+        if (!Files.exists(key)) {
+            throw new UsageException("--renew: expected a server's copy in the folder 'keep', such as keep/node1, but "
+                    + key + " is missing. If the certificate is your own, ask its issuer for a new one");
+        }
+        CertificateAuthority authority = new CertificateAuthority(CertifiedKey.read(certificate, key, password()));
+        if (!authority.isOurs()) {
+            throw new UsageException("init has not made " + certificate + ". Renew with the tools of that authority");
+        }
+        if (authority.root().end().isBefore(now.plus(CertificateAuthority.SERVER_LIFETIME))) {
+            throw new UsageException(
+                    certificate + " ends on " + NextSteps.day(authority.root().end())
+                            + ", before a new certificate would. docs/production.md says how to replace the authority");
+        }
+        return authority;
+    }
+
+    private @Nullable String password() {
+        String password = session().streams().variable(CertifiedKey.PASSWORD_VARIABLE);
+        return password.isEmpty() ? null : password;
+    }
+}

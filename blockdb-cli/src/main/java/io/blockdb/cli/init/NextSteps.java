@@ -1,0 +1,111 @@
+package io.blockdb.cli.init;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** What {@code init} prints at its end. The commands can be pasted into a POSIX shell, in any directory. */
+final class NextSteps {
+    private final Plan plan;
+    private final Path top;
+    private final Path keep;
+    private final List<String> lines = new ArrayList<>();
+
+    private NextSteps(Plan plan, Path top) {
+        this.plan = plan;
+        this.top = top;
+        this.keep = top.resolve(Layout.KEEP);
+    }
+
+    static List<String> of(Plan plan, Path top, Instant now) {
+        NextSteps steps = new NextSteps(plan, top);
+        steps.summary(now);
+        steps.commands();
+        steps.filesToKeep();
+        return steps.lines;
+    }
+
+    static LocalDate day(Instant time) {
+        return LocalDate.ofInstant(time, ZoneOffset.UTC);
+    }
+
+    private void summary(Instant now) {
+        lines.add("Prepared " + (plan.isCluster() ? plan.servers().size() + " members" : "a server") + " in " + top
+                + ", with TLS, authentication and " + (plan.backupUrl() == null ? "no" : "an encrypted") + " backup.");
+        if (plan.servers().get(0).hosts().stream().allMatch(Host::loopback)) {
+            lines.add("Only this machine can connect, because you have named no other host.");
+        }
+        if (plan.given() == null) {
+            lines.add("Clients must trust " + Layout.AUTHORITY + ". Renew " + Layout.CERTIFICATE + " before "
+                    + day(now.plus(CertificateAuthority.SERVER_LIFETIME)) + ", with 'init --renew'.");
+        }
+    }
+
+    private void commands() {
+        heading(
+                plan.isCluster()
+                        ? "1. Move each member's folder to its machine, and start all members:"
+                        : "1. Start the server:");
+        for (Plan.Server server : plan.servers()) {
+            item("cd " + quote(plan.folder(top, server)) + " && blockdb-server --config " + Layout.SETTINGS);
+        }
+        String url = quote(plan.servers().get(0).url());
+        heading("2. In another terminal, see what production still lacks:");
+        item("export BLOCKDB_TOKEN_FILE=" + quote(keep.resolve(Layout.ADMIN_TOKEN)));
+        if (plan.given() == null) {
+            item("export BLOCKDB_TLS_CA=" + quote(keep.resolve(Layout.AUTHORITY)));
+        }
+        item("blockdb-cli doctor --url " + url);
+        heading(
+                plan.isCluster()
+                        ? "3. Get the public keys for auditors and clients. Check that the list names every member:"
+                        : "3. Get the public key for auditors and clients:");
+        item("blockdb-cli key list --url " + url + " > " + quote(keep.resolve(Layout.PUBLIC_KEYS)));
+    }
+
+    private void filesToKeep() {
+        heading("4. Move " + keep + " to a safe place away from this machine. A restore needs it:");
+        file(Layout.ADMIN_TOKEN, "the token of the admin '" + FolderWriter.ADMIN + "'");
+        file(
+                Layout.SIGNING_KEYS,
+                "the private key with which " + plan.servers().get(0).peer().id() + " signs");
+        file(
+                plan.servers().stream().map(server -> server.peer().id()).collect(Collectors.joining(", ")),
+                "the settings and secrets" + (plan.backupUrl() == null ? "" : ", including the key of the backup"));
+        Plan.GivenCertificate given = plan.given();
+        if (given == null) {
+            file(Layout.AUTHORITY + ", " + Layout.AUTHORITY_KEY, "the authority that renews certificates");
+        } else {
+            lines.add("   Also keep " + given.certificate() + " and " + given.key()
+                    + ". Every server reads these paths.");
+        }
+        if (plan.isCluster()) {
+            lines.add("   The other members make their signing keys at the first start. Add these with 'key save'.");
+        }
+    }
+
+    private void heading(String text) {
+        lines.add("");
+        lines.add(text);
+    }
+
+    private void item(String text) {
+        lines.add("     " + text);
+    }
+
+    private void file(String names, String purpose) {
+        item("%-19s  %s".formatted(names, purpose));
+    }
+
+    private static String quote(Path path) {
+        return quote(path.toString());
+    }
+
+    private static String quote(String word) {
+        return word.matches("[\\w./:-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+}

@@ -1,0 +1,167 @@
+package io.blockdb.cli.init;
+
+import io.blockdb.bucket.Buckets;
+import io.blockdb.db.ContinuousBackup;
+import io.blockdb.io.UserPath;
+import io.blockdb.settings.Peer;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import io.blockdb.tls.CertificateHosts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that describe the servers. They are checked before anything is written, and without the network. */
+final class PlanOptions {
+    // The defaults of the server
+    private static final int USUAL_PORT = 8080;
+    private static final String USUAL_ID = "node1";
+
+    @Option(
+            names = "--host",
+            paramLabel = "NAME",
+            split = ",",
+            description = "The names or addresses that clients connect to. Default: only this machine can connect."
+                    + " With --peers: further names of all members, such as that of a load balancer.")
+    private List<String> hosts = new ArrayList<>();
+
+    @Option(names = "--port", paramLabel = "PORT", description = "The port for clients. Default: 8080.")
+    private @Nullable Integer port;
+
+    @Option(
+            names = "--peers",
+            paramLabel = "ID:HOST:PORT",
+            split = ",",
+            description = "All members of a cluster, as the server takes them. The first one gets the ledger.")
+    private @Nullable List<String> peers;
+
+    @Option(
+            names = "--backup-url",
+            paramLabel = "URL",
+            description = "Set up an encrypted backup in s3://BUCKET/PREFIX, or in a directory on another disk.")
+    private @Nullable String backupUrl;
+
+    @Option(names = "--certificate", paramLabel = "FILE", description = "Your own certificate, with its chain (PEM).")
+    private @Nullable Path certificate;
+
+    @Option(names = "--key", paramLabel = "FILE", description = "The private key of that certificate (PEM).")
+    private @Nullable Path key;
+
+    /**
+     * @param top the absolute path of the folder to prepare
+     * @param password opens an encrypted key
+     */
+    Plan plan(Path top, @Nullable String password, Instant now) throws IOException, GeneralSecurityException {
+        List<Plan.Server> servers = peers == null ? List.of(singleServer()) : members(peers);
+        return new Plan(servers, givenCertificate(servers, password, now), backup(top));
+    }
+
+    /** What {@code --host} names. The caller may change the list. */
+    List<Host> hosts() throws IOException {
+        List<Host> parsed = new ArrayList<>();
+        for (String host : hosts) {
+            parsed.add(Host.parse("--host", host));
+        }
+        return parsed;
+    }
+
+    private Plan.Server singleServer() throws IOException {
+        int number = port == null ? USUAL_PORT : port;
+        if (number < 1 || number > 65_535) {
+            throw new UsageException("--port: expected 1 to 65535, found " + number);
+        }
+        List<Host> names = hosts.isEmpty() ? List.of(Host.LOCALHOST) : hosts();
+        return new Plan.Server(new Peer(USUAL_ID, names.get(0).inUrl(), number, Peer.raftPort(number)), names);
+    }
+
+    private List<Plan.Server> members(List<String> texts) throws IOException {
+        if (port != null) {
+            throw new UsageException("--peers has the port of each member: leave out --port");
+        }
+        if (texts.size() < 2) {
+            throw new UsageException("--peers: expected all members, usually three. For one server, use --host");
+        }
+        // A member's name becomes that of a folder, and some file systems ignore case.
+        Set<String> folders = new HashSet<>(Layout.RESERVED);
+        Set<String> addresses = new HashSet<>();
+        List<Plan.Server> members = new ArrayList<>();
+        for (String text : texts) {
+            Peer peer = Peer.parse(text.strip())
+                    .orElseThrow(() -> new UsageException("--peers: expected id:host:port or id:host:port:raftport,"
+                            + " found '" + Text.printable(text) + "'"));
+            if (!folders.add(peer.id().toLowerCase(Locale.ROOT))) {
+                throw new UsageException(
+                        "--peers: another member or a file has the name " + peer.id() + ". Choose another");
+            }
+            Host host = Host.parse("--peers", peer.host());
+            for (int used : List.of(peer.port(), peer.raftPort())) {
+                if (!addresses.add(host.inUrl() + ":" + used)) {
+                    throw new UsageException("--peers: " + host.inUrl() + ":" + used + " is used twice. Each member"
+                            + " needs its port, and one for members, which is 1000 higher by default");
+                }
+            }
+            List<Host> names = hosts();
+            names.add(0, host);
+            members.add(new Plan.Server(peer, names));
+        }
+        return members;
+    }
+
+    private Plan.@Nullable GivenCertificate givenCertificate(
+            List<Plan.Server> servers, @Nullable String password, Instant now)
+            throws IOException, GeneralSecurityException {
+        if (certificate == null && key == null) {
+            return null;
+        }
+        if (certificate == null || key == null) {
+            throw new UsageException("give both --certificate and --key, or neither");
+        }
+        CertifiedKey given = CertifiedKey.read(certificate, key, password);
+        if (given.end().isBefore(now)) {
+            throw new UsageException(certificate + " expired on " + NextSteps.day(given.end()) + ". Renew it first");
+        }
+        for (Plan.Server server : servers) {
+            for (Host host : server.hosts()) {
+                if (!CertificateHosts.names(given.certificate(), host.inUrl())) {
+                    throw new UsageException(certificate + " is valid for " + Host.namesIn(given.certificate())
+                            + ", but not for " + host.name() + ". Give its names with --host or --peers");
+                }
+            }
+        }
+        return new Plan.GivenCertificate(certificate.toAbsolutePath(), key.toAbsolutePath());
+    }
+
+    private @Nullable String backup(Path top) throws IOException {
+        if (backupUrl == null) {
+            return null;
+        }
+        try {
+            Buckets.check(backupUrl);
+        } catch (IllegalArgumentException wrong) {
+            throw new UsageException("--backup-url: " + wrong.getMessage());
+        }
+        if (Buckets.isUrl(backupUrl)) {
+            return backupUrl;
+        }
+        Path directory = UserPath.of(backupUrl).toAbsolutePath().normalize();
+        if (directory.startsWith(top) || top.startsWith(directory) || Files.isRegularFile(directory)) {
+            throw new UsageException(
+                    "--backup-url: expected a directory apart from " + top + ", on another disk, found " + directory);
+        }
+        if (ContinuousBackup.isIn(Buckets.open(directory.toString(), Map.of()))) {
+            throw new UsageException("--backup-url: " + directory + " has the backup of another database."
+                    + " Name an empty directory, or get that database back with 'restore'");
+        }
+        return directory.toString();
+    }
+}

@@ -1,0 +1,138 @@
+package io.blockdb.cli.init;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.io.AtomicOutputFile;
+import io.blockdb.io.Windows;
+import io.blockdb.text.UsageException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * Fills a new or empty folder so that no server can start on half of its files. They are written to a folder inside
+ * it, and moved up at the end. A folder beside it would not do, because the target may be a mount point.
+ */
+final class StagedFolder implements Closeable {
+    private final Path target;
+    private final Path stage;
+    private final boolean created;
+    private boolean moving;
+
+    /** @throws UsageException if the target is neither new nor an empty folder */
+    StagedFolder(Path target) throws IOException {
+        this.target = target;
+        this.stage = target.resolve(Layout.STAGE);
+        this.created = !Files.exists(target, LinkOption.NOFOLLOW_LINKS);
+        if (created) {
+            Files.createDirectories(Objects.requireNonNull(target.getParent()));
+            createPrivate(target);
+        } else {
+            requireEmpty();
+        }
+        // Of two runs at the same time, the second fails here.
+        createPrivate(stage);
+    }
+
+    private void requireEmpty() throws IOException {
+        if (!Files.isDirectory(target)) {
+            throw new UsageException(target + " is not a folder. Name a new or empty one");
+        }
+        if (Files.exists(stage)) {
+            throw new UsageException("another init has not finished in " + target
+                    + ". If it no longer runs, empty that folder, and repeat the command");
+        }
+        for (String name : names(target)) {
+            if (!name.equals("lost+found")) {
+                throw new UsageException(
+                        target + " contains " + name + ", and init overwrites nothing. Name a new or empty folder");
+            }
+        }
+    }
+
+    /** Where the files are until {@link #complete}. */
+    Path path() {
+        return stage;
+    }
+
+    /** Creates a folder that only its owner can open. */
+    static Path createPrivate(Path folder) throws IOException {
+        return Windows.IS_HOST
+                ? Files.createDirectory(folder)
+                : Files.createDirectory(
+                        folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    }
+
+    /** Writes a file that has mode 600 from its first byte on. */
+    static void writeSecret(Path file, String text) throws IOException {
+        try (AtomicOutputFile written = new AtomicOutputFile(file, true)) {
+            written.out().write(text.getBytes(UTF_8));
+            written.complete();
+        }
+    }
+
+    static void write(Path file, String text) throws IOException {
+        AtomicOutputFile.write(file, text.getBytes(UTF_8));
+    }
+
+    /** Moves the files into the target. They survive a power failure when this returns. */
+    void complete() throws IOException {
+        for (Path path : deepestFirst()) {
+            syncIfFolder(path);
+        }
+        moving = true;
+        // The settings come last: with them but without its ledger, a server would begin an empty one.
+        for (String name : names(stage).stream()
+                .sorted(Comparator.comparing(Layout.SETTINGS::equals))
+                .toList()) {
+            Files.move(stage.resolve(name), target.resolve(name));
+            syncIfFolder(target);
+        }
+        Files.delete(stage);
+        syncIfFolder(target);
+        if (created) {
+            syncIfFolder(Objects.requireNonNull(target.getParent()));
+        }
+    }
+
+    /** Removes what a failed run has written. If a move has failed, the stage stays and tells the next run so. */
+    @Override
+    public void close() throws IOException {
+        if (!moving) {
+            for (Path path : deepestFirst()) {
+                Files.delete(path);
+            }
+            if (created) {
+                Files.delete(target);
+            }
+        }
+    }
+
+    private List<Path> deepestFirst() throws IOException {
+        try (Stream<Path> paths = Files.walk(stage)) {
+            return paths.sorted(Comparator.reverseOrder()).toList();
+        }
+    }
+
+    private static List<String> names(Path folder) throws IOException {
+        try (Stream<Path> paths = Files.list(folder)) {
+            return paths.map(path -> path.getFileName().toString()).sorted().toList();
+        }
+    }
+
+    private static void syncIfFolder(Path path) throws IOException {
+        if (Files.isDirectory(path) && !Windows.IS_HOST) { // Java cannot open a directory there.
+            try (FileChannel folder = FileChannel.open(path)) {
+                folder.force(true);
+            }
+        }
+    }
+}

@@ -24,10 +24,12 @@ import picocli.CommandLine.Command;
             "",
             "Opens the database read-only and changes nothing. Also works if the database is damaged or missing.",
             "Only 'verify' checks every byte of the ledger. With --url the server reports its state, but the",
-            "machine that is examined is this one. Exit code 1: there is a problem.",
+            "machine that is examined is this one. It then also warns of what the server lacks for production.",
+            "Exit code 1: there is a problem. Warnings do not change the exit code.",
             "",
             "Examples:",
             "  blockdb-cli doctor",
+            "  blockdb-cli doctor --url https://db.example.com:8080",
             "  blockdb-cli -d /var/lib/blockdb doctor --output json > doctor.json"
         })
 public final class DoctorCommand extends BaseCommand {
@@ -64,6 +66,8 @@ public final class DoctorCommand extends BaseCommand {
             if (!root().remote()) {
                 findings.addAll(SignerFindings.all(root().options(), database()));
                 findings.addAll(DutyFindings.of(database()));
+            } else if (answers) {
+                findings.addAll(ProductionFindings.of(RemoteDatabaseProvider.required(root(), "doctor")));
             }
         } catch (UsageException e) {
             findings.add(Finding.problem("database", "settings", ErrorReport.text(e), "correct or unset it"));

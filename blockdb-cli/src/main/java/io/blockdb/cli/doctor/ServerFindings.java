@@ -34,10 +34,6 @@ final class ServerFindings {
             findings.add(Finding.warning(
                     SECTION, "warning", warning, "correct its configuration, unless this is" + " intended"));
         }
-        if (!server.isSecure()) {
-            findings.add(Finding.ok(
-                    SECTION, "TLS", "not used: others on the network can read and change what is" + " sent"));
-        }
         findings.addAll(BackupFindings.ofKey(SECTION, health.backupKey()));
         findings.addAll(DutyFindings.of(server, health));
         return true;

@@ -1,0 +1,137 @@
+package io.blockdb.cli.doctor;
+
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.service.ErrorCode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a server lacks for production. A lack is only a warning, because a server for development may do without.
+ * Whether a backup or an anchor works is a finding of its duty.
+ */
+final class ProductionFindings {
+    private static final String SECTION = "production";
+
+    private interface Check {
+        Finding run(String name) throws IOException;
+    }
+
+    private final RemoteDatabase server;
+    private final List<Finding> findings = new ArrayList<>();
+
+    private ProductionFindings(RemoteDatabase server) {
+        this.server = server;
+    }
+
+    static List<Finding> of(RemoteDatabase server) {
+        ProductionFindings all = new ProductionFindings(server);
+        all.add("TLS", all::tls);
+        all.add("authentication", all::authentication);
+        all.add("backup", all::backup);
+        all.add("anchor", all::anchor);
+        all.add("durability", all::durability);
+        all.add("members", all::members);
+        return all.findings;
+    }
+
+    /** A check that gets no answer says so, and does not keep the others from running. */
+    private void add(String name, Check check) {
+        try {
+            findings.add(check.run(name));
+        } catch (IOException e) {
+            findings.add(Finding.warning(SECTION, name, "not checked: " + ErrorReport.text(e), ""));
+        }
+    }
+
+    private Finding tls(String name) {
+        return server.isSecure()
+                ? Finding.ok(SECTION, name, "used at this address")
+                : Finding.warning(
+                        SECTION,
+                        name,
+                        "not used: others on the network can read and change what is sent",
+                        "set tls.certificate and tls.key; see docs/production.md");
+    }
+
+    private Finding authentication(String name) throws IOException {
+        Optional<ResponseFields> caller =
+                server.execute(AdminCalls.report("/api/v1/auth/whoami").orEmpty(ErrorCode.UNAUTHORIZED));
+        return caller.isEmpty() || caller.get().isTrue("auth_enabled")
+                ? Finding.ok(SECTION, name, "on")
+                : Finding.warning(
+                        SECTION,
+                        name,
+                        "off: whoever reaches the server can read and write everything",
+                        "make an admin, and set auth.enabled; see docs/auth.md");
+    }
+
+    private Finding backup(String name) throws IOException {
+        ResponseFields health = healthOfOpenDatabase();
+        if (!health.has("backup")) {
+            return Finding.warning(
+                    SECTION,
+                    name,
+                    "no continuous backup is set up",
+                    "set backup.url and backup.key_file; see docs/backup.md");
+        }
+        return health.object("backup").has("key_id")
+                ? Finding.ok(SECTION, name, "set up, and encrypted")
+                : Finding.warning(
+                        SECTION,
+                        name,
+                        "not encrypted: whoever gets the backup can read all records",
+                        "set backup.key_file and a new backup.url; see docs/backup.md#encrypt-it");
+    }
+
+    private Finding anchor(String name) throws IOException {
+        return healthOfOpenDatabase().has("anchors")
+                ? Finding.ok(SECTION, name, "set up")
+                : Finding.warning(
+                        SECTION,
+                        name,
+                        "none: whoever controls this server could rewrite its history",
+                        "name a locked bucket or a witness in [anchors]; see docs/anchors.md");
+    }
+
+    private Finding durability(String name) throws IOException {
+        long millis = report("/stats").object("config").number("wal_sync_interval");
+        // In a cluster, the Raft log makes a write durable.
+        return millis == 0 || memberCount() > 1
+                ? Finding.ok(SECTION, name, "an acknowledged write is on disk")
+                : Finding.warning(
+                        SECTION,
+                        name,
+                        "a power failure can lose the writes of the last " + millis + " ms",
+                        "set database.wal_sync_interval = 0");
+    }
+
+    private Finding members(String name) throws IOException {
+        long count = memberCount();
+        return count == 2
+                ? Finding.warning(
+                        SECTION, name, "2: the cluster stops if either one fails", "add a third; see docs/cluster.md")
+                : Finding.ok(SECTION, name, count == 1 ? "one server" : count + "; run doctor on each of them");
+    }
+
+    private long memberCount() throws IOException {
+        return report("/cluster/health").number("members");
+    }
+
+    /** Until its database is open, a server may not report its backup and its anchors. */
+    private ResponseFields healthOfOpenDatabase() throws IOException {
+        ResponseFields health = report("/health");
+        if (health.text("state").equals("starting")) {
+            throw new IOException("the server is still starting");
+        }
+        return health;
+    }
+
+    private ResponseFields report(String path) throws IOException {
+        return server.execute(AdminCalls.report(path));
+    }
+}

@@ -1,0 +1,77 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+
+import io.blockdb.server.Server;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.testing.Ports;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What {@code doctor --url} says that a server lacks for production. */
+class DoctorProductionTest {
+    @TempDir
+    private Path temp;
+
+    @Test
+    void aServerForDevelopmentGetsWarningsButNoFailure() throws IOException {
+        try (Server server = start(Map.of("database.wal_sync_interval", "50"))) {
+            CliHarness.Result result = doctor(new CliHarness(temp), "http", server);
+
+            assertEquals(0, result.exit());
+            assertLinesMatch(
+                    List.of(
+                            "TLS,warning,not used.*",
+                            "authentication,warning,off.*",
+                            "backup,warning,no continuous.*",
+                            "anchor,warning,none.*",
+                            "durability,warning,.* 50 ms.*"),
+                    lacks(result));
+        }
+    }
+
+    @Test
+    void aSecureServerLacksOnlyWhatIsMissing() throws IOException {
+        CliHarness cli = new CliHarness(temp).set("BLOCKDB_TLS_CA", temp + "/books/ca.pem");
+        cli.run("init", temp + "/books").done();
+        try (Server server = start(Map.of(
+                "auth.enabled", "true",
+                "tls.certificate", temp + "/books/tls.pem",
+                "tls.key", temp + "/books/tls.key",
+                "backup.url", temp + "/backup",
+                "anchors.webhook", "http://127.0.0.1:" + Ports.reserve()))) {
+            String plain = "backup,warning,not encrypted.*";
+            assertLinesMatch(
+                    List.of(plain, "durability,warning,.?not checked.*--token-file.*"),
+                    lacks(doctor(cli, "https", server)));
+
+            cli.set("BLOCKDB_TOKEN_FILE", temp + "/books/keep/admin.token");
+            assertLinesMatch(List.of(plain), lacks(doctor(cli, "https", server)));
+        }
+    }
+
+    /** The rows of the section that are not in order, from the output as CSV. */
+    static List<String> lacks(CliHarness.Result doctor) {
+        return doctor.out()
+                .lines()
+                .filter(line -> line.matches("production,\\w+,(?!ok,).*"))
+                .map(line -> line.substring("production,".length()))
+                .toList();
+    }
+
+    private static CliHarness.Result doctor(CliHarness cli, String scheme, Server server) {
+        return cli.run("doctor", "--url", scheme + "://127.0.0.1:" + server.port(), "-o", "csv");
+    }
+
+    private Server start(Map<String, String> settings) throws IOException {
+        Map<String, String> all = new HashMap<>(settings);
+        all.putAll(Map.of("server.host", "127.0.0.1", "server.port", "0", "database.data_dir", temp + "/books/data"));
+        return Server.start(ServerConfig.of(all));
+    }
+}

@@ -68,6 +68,12 @@ class SmallHeapTest {
         assertEquals(List.of("valid true", "found 1000000 erased"), run(VerifyHeapTarget.class, 64));
     }
 
+    @Test
+    void readingAheadInABackupFits() throws Exception {
+        BackupHeapTarget.fill(temp.resolve("db"));
+        assertEquals(List.of("found " + BackupHeapTarget.STEPS + " steps"), run(BackupHeapTarget.class, 24));
+    }
+
     /** The lines in which a program reports. */
     private List<String> run(Class<?> program, int megabytes) throws Exception {
         Process process = new ProcessBuilder(

@@ -18,8 +18,11 @@ import java.util.function.ToIntFunction;
  * <p>Threading: one thread.
  */
 final class ObjectPrefetcher<T> implements AutoCloseable {
-    private static final int AHEAD = 16;
     private static final int SMALL = 1 << 20;
+
+    /** A small object of tiny records takes about four times its size in the heap. All may take a quarter of it. */
+    private static final int AHEAD =
+            (int) Math.max(1, Math.min(16, Runtime.getRuntime().maxMemory() / (16L * SMALL)));
 
     private final ExecutorService threads =
             Executors.newFixedThreadPool(AHEAD, DaemonThreads.named("blockdb-backup-read"));

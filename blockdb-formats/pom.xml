@@ -51,10 +51,10 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
-      <!-- An evidence file contains the verifier of the JavaScript client, and lit-html. -->
+      <!-- An evidence file contains the verifier and the search of the JavaScript client, and lit-html. -->
       <resource>
-        <targetPath>io/blockdb/evidence/verifier</targetPath>
-        <directory>../clients/js/src/verifier</directory>
+        <targetPath>io/blockdb/evidence/client</targetPath>
+        <directory>../clients/js/src</directory>
       </resource>
       <resource>
         <targetPath>io/blockdb/evidence/lit</targetPath>

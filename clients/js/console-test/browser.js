@@ -205,6 +205,7 @@ export async function mustBeAccessible(page, name) {
     );
     assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, `the width of ${name}`);
   }
+  await page.setViewportSize({ width: 1280, height: 800 });
 }
 
 /**

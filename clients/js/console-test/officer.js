@@ -50,10 +50,12 @@ test("a correction changes only its field, and fails if somebody else was faster
   await server.admin.put("c2", "a\r\nb\nc\rold", { table });
   await visit(page, "record?table=contracts&key=c2");
   await press(page, "Correct the record");
-  await page.getByRole("textbox").fill("a\nb\nc\nnew");
+  await page.getByRole("textbox", { name: "Value" }).fill("a\nb\nc\nnew");
+  await page.getByLabel("Reference").fill("T-874");
   await press(page, "Review");
   await press(page, "Yes, save the correction");
   assert.equal((await server.admin.get("c2", { table }))?.text(), "a\r\nb\nc\rnew");
+  assert.match(await textOf(page), /Changed by root, reference T-874 /);
 
   await visit(page, "record?table=contracts&key=c1");
   for (const meanwhile of [

@@ -1,6 +1,7 @@
 // What has changed between two moments, as the server says. `verified-diff.js` derives the same from evidence.
 
 import { parseJson, toText } from "./codec.js";
+import { isObject, jsonOf } from "./differences.js";
 import { readEntry } from "./entry.js";
 import { writtenName } from "./find/fields.js";
 import { formatDecimal, parseDecimal, plus } from "./find/values.js";
@@ -67,23 +68,6 @@ export function flat(value) {
     return undefined;
   }
 }
-
-/**
- * @param {unknown} value
- * @returns {value is object}
- */
-export const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
-
-/** @type {(value: unknown) => string} */
-const jsonOf = (value) => {
-  if (Array.isArray(value)) {
-    return `[${value.map(jsonOf)}]`;
-  }
-  if (isObject(value)) {
-    return `{${Object.entries(value).map((field) => field.map(jsonOf).join(":"))}}`;
-  }
-  return typeof value === "symbol" ? String(value.description) : JSON.stringify(value);
-};
 
 /**
  * What a function reads from each page.

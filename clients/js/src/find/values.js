@@ -9,7 +9,10 @@ import { parseFieldTime } from "./times.js";
  * @typedef {"" | ":number" | ":time" | ":nocase"} Conversion
  */
 
-export const [BOOLEAN, NUMBER, TEXT, TIME] = "abcd";
+export const BOOLEAN = "a";
+export const NUMBER = "b";
+export const TEXT = "c";
+export const TIME = "d";
 
 /** A string with this behind it is greater than all that begin with the string. */
 export const BEHIND = "\uffff";

@@ -28,10 +28,13 @@ public record SelfContainedPage(String html, String policy) {
 
     private static final String HEAD = "<!-- head -->";
 
+    /** What stands before the path of any other module of the JavaScript client. */
+    private static final String CLIENT = "blockdb/src/";
+
     /** The modules that a script may import by name. */
     private static final Map<String, String> NAMED = Map.of(
             "lit-html", OWN + "lit/lit-html.js",
-            "blockdb/verifier", OWN + "verifier/index.js",
+            "blockdb/verifier", OWN + "client/verifier/index.js",
             "blockdb/report", OWN + "report.js");
 
     /** A list of imports or exports. A minified module has it at the end of a line. */
@@ -70,13 +73,7 @@ public record SelfContainedPage(String html, String policy) {
         List<String> exports = new ArrayList<>();
         String body = LIST.matcher(text(path)).replaceAll(list -> {
             String from = list.group(3);
-            String source = from == null
-                    ? null
-                    : join(
-                            NAMED.getOrDefault(
-                                    from, URI.create(path).resolve(from).getPath()),
-                            joined,
-                            script);
+            String source = from == null ? null : join(resolve(path, from), joined, script);
             if (list.group(1).equals("import")) {
                 return Matcher.quoteReplacement(
                         "const {" + list.group(2).replace(" as ", ": ") + "} = " + source + ";");
@@ -97,6 +94,13 @@ public record SelfContainedPage(String html, String policy) {
                 .append(body.replaceAll("(?m)^//# sourceMappingURL=.*", ""))
                 .append("\nreturn { " + String.join(", ", exports) + " };\n})();\n\n");
         return name;
+    }
+
+    /** The resource that the module at a path imports. */
+    private static String resolve(String path, String from) {
+        return from.startsWith(CLIENT)
+                ? OWN + "client/" + from.substring(CLIENT.length())
+                : NAMED.getOrDefault(from, URI.create(path).resolve(from).getPath());
     }
 
     /** A checkout on Windows may have other line ends, which a browser does not hash. */

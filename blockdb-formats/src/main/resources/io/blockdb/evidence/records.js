@@ -1,5 +1,6 @@
 // Shows the records of checked evidence: who changed what, and when.
 
+import { differences } from "blockdb/src/differences.js";
 import { parseAuthor, quotedIfUnusual } from "blockdb/verifier";
 import { html, nothing } from "lit-html";
 import { contents, counted, fieldsOf, fieldValue, hexOf, keyOf, stored, timeOf } from "./values.js";
@@ -51,6 +52,9 @@ export function authorInWords(author, name) {
   const { principal, onBehalfOf, reference } = parseAuthor(author);
   const writer = principal ? stored(name ?? principal) : "an unnamed program";
   const why = reference ? html`, reference ${stored(quotedIfUnusual(reference))}` : nothing;
+  if (onBehalfOf === principal) {
+    return html`${writer}${why}`;
+  }
   return onBehalfOf ? html`${stored(quotedIfUnusual(onBehalfOf))}, through ${writer}${why}` : writer;
 }
 
@@ -69,15 +73,13 @@ function whole(value) {
  * @param {Uint8Array} after
  */
 export function difference(before, after) {
-  const [old, now] = [fieldsOf(before), fieldsOf(after)];
-  if (!old || !now) {
+  const changed = before && differences(before, after);
+  if (!changed) {
     return whole(after);
   }
-  const changed = [...new Set([...now.keys(), ...old.keys()])].filter((name) => old.get(name) !== now.get(name));
-  const row = (/** @type {string} */ name) => {
-    const [from, to] = [old.get(name), now.get(name)];
+  const row = (/** @type {(typeof changed)[number]} */ { place, before: from, after: to }) => {
     return html`<div>
-      <dt>${stored(name)}</dt>
+      <dt>${stored(place)}</dt>
       <dd>
         ${from === undefined ? html`<i>absent</i>` : html`<del>${fieldValue(from)}</del>`}
         <span role="img" aria-label="becomes">→</span>

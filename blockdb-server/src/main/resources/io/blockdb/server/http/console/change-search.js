@@ -6,8 +6,9 @@ import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";
 import { selectField, submitted } from "./parts.js";
 import { paramsOf, queryOf, searchOf } from "./query.js";
-import { searchField, searchView } from "./search.js";
-import { inputOf, localTime, momentOf, unlessPresent } from "./zone.js";
+import { SEARCH_BUTTON, searchField, searchView } from "./search.js";
+import { momentInWords } from "./text.js";
+import { inputOf, localTime, momentOf, presets, unlessPresent } from "./zone.js";
 
 /** @typedef {import("./page.js").Page} Page */
 
@@ -47,6 +48,21 @@ export function questionOf(params) {
   };
 }
 
+/** @param {URLSearchParams} params */
+function formInWords(params) {
+  /** @type {Record<string, (value: string) => string>} */
+  const words = {
+    kind: () => KINDS.get(kindIn(params))?.words ?? "?",
+    table: (table) => `in ${table}`,
+    from: (moment) => `after ${momentInWords(moment)}`,
+    to: (moment) => `until ${momentInWords(moment)}`,
+    author: (author) => `by ${author}`,
+    for: (user) => `on behalf of ${user}`,
+    prefix: (prefix) => `key begins with “${prefix}”`,
+  };
+  return Object.entries(words).flatMap(([name, said]) => (params.get(name) ? said(String(params.get(name))) : []));
+}
+
 /** @type {(label: string, name: string, moment: string) => unknown} An address may also name a time or a block. */
 function dayField(label, name, moment) {
   const { day, clock } = inputOf(moment);
@@ -54,6 +70,31 @@ function dayField(label, name, moment) {
   const exact = moment.replace(/^\d{4}-\d\d-\d\d$/, "$&T23:59:59.999999Z");
   const [type, value] = moment && (clock || !day) ? ["text", exact] : ["date", day];
   return html`<label>${label} <input name=${name} type=${type} value=${value} max=${localTime().day} /></label>`;
+}
+
+/** @param {URLSearchParams} params A preset only fills in the two days, so the address keeps its meaning next week. */
+function periodFields(params) {
+  const periods = presets();
+  const [from, to] = ["from", "to"].map((name) => params.get(name) ?? "");
+  const presetOf = (/** @type {string[]} */ moments) =>
+    [...periods].find(([, days]) => days.every((day, i) => momentOf(day) === moments[i]))?.[0] ?? "other days";
+  const changed = (/** @type {Event} */ { target, currentTarget }) => {
+    const [preset, ...days] = /** @type {NodeListOf<HTMLInputElement>} */ (
+      /** @type {Element} */ (currentTarget).querySelectorAll("select, input")
+    );
+    if (target === preset) {
+      for (const [i, day] of (periods.get(preset.value) ?? []).entries()) {
+        days[i].value = day;
+      }
+    } else {
+      preset.value = presetOf(days.map(({ value }) => momentOf(value)));
+    }
+  };
+  const options = [...periods.keys(), "other days"].map((name) => [name]);
+  return html`<div class="days" @change=${changed}>
+    ${selectField("Period", "", options, presetOf([from, to]))}
+    ${dayField("After the end of", "from", from)} ${dayField("Until the end of", "to", to)}
+  </div>`;
 }
 
 /**
@@ -82,11 +123,14 @@ export function changeSearch(page, path, fields, records) {
     path === "activity" && name === "expired" ? [] : [[name, words]],
   );
   const form = html`<form name="period" class="fields period" role="search" autocomplete="off" @submit=${submitted(() => go({}))}>
-    ${dayField("After the end of", "from", params.get("from") ?? "")} ${dayField("Until the end of", "to", params.get("to") ?? "")}
+    ${periodFields(params)}
     ${selectField("Show", "kind", kinds, kindIn(params))} ${fields}
     ${user.reads(table) || query.text ? searchField("Any field contains", "text", query.text) : nothing}
-    <button>Search</button>
+    ${SEARCH_BUTTON}
   </form>`;
   // With a key, Back also brings the earlier input back.
-  return searchView(page, query, columnsOf(records).slice(0, FIELDS_OFFERED), go, { form: keyed(page, form) });
+  return searchView(page, query, columnsOf(records).slice(0, FIELDS_OFFERED), go, {
+    form: keyed(page, form),
+    asked: formInWords(params),
+  });
 }

@@ -77,15 +77,33 @@ export function correctionForm(page, { table, key, sequence, expiresAt }, text) 
     </label>`,
   );
   const whole = html`<label>Value <textarea name="whole" rows="6" spellcheck="false" .value=${text}></textarea></label>`;
+  const { principal } = page.user.who;
+  const reason = html`<label>Reference (optional) <input name="reference" placeholder="such as a ticket: T-874" /></label>
+    ${principal ? nothing : html`<label>Your user id, if you give a reference <input name="user" autocapitalize="none" /></label>`}`;
+  /**
+   * The ledger keeps a reference only beside an end user. That is the principal's own id, because its name must stay erasable.
+   *
+   * @param {import("./admin.js").Field} field
+   */
+  const authorIn = (field) => {
+    const [reference, user] = [field("reference").trim(), principal || field("user").trim()];
+    if (reference && !user) {
+      throw new Error("nobody is logged in, so a reference needs your user id: enter it too");
+    }
+    return reference ? { on_behalf_of: user, reference } : {};
+  };
   return {
     title: "Correct the record",
     verb: "Save the correction",
     next: "Review",
-    content:
+    content: [
       inputs.length > 0 ? html`${inputs}<details><summary>Edit the whole value</summary>${whole}</details>` : whole,
+      reason,
+    ],
     warnings: (field) => [
       html`${differencesView(value, corrected(field))}
         <p>The history keeps the old value, and records this correction for ever.
+          ${authorIn(field).reference ? html`Nobody can erase its reference, “${stored(field("reference").trim())}”.` : nothing}
           ${expiresAt ? html`The record stays valid until ${time(expiresAt)}.` : nothing}</p>`,
     ],
     async send(field) {
@@ -94,7 +112,7 @@ export function correctionForm(page, { table, key, sequence, expiresAt }, text) 
         throw new Error(CONFLICT);
       }
       const write = { table, encoding: "base64", key: toBase64(key), value: toBase64(corrected(field)) };
-      const body = { ...write, if_sequence: sequence, expires_at: expiresAt };
+      const body = { ...write, ...authorIn(field), if_sequence: sequence, expires_at: expiresAt };
       await change(page, "put", { body }).catch((error) => {
         throw error instanceof RefusedError && error.reason === "CONDITION_FAILED" ? new Error(CONFLICT) : error;
       });

@@ -1,4 +1,4 @@
-// The fields of JSON values, as columns and as differences. The client takes the values apart.
+// The fields of JSON values, as columns. The client takes the values apart.
 
 import { nodesOf } from "./client/find/fields.js";
 import { parseFieldTime } from "./client/find/times.js";
@@ -92,18 +92,4 @@ export function columnsOf(records) {
     field,
     kind: [...kinds].sort((one, other) => other[1] - one[1])[0][0],
   }));
-}
-
-/**
- * The fields that differ between two values.
- *
- * @param {Uint8Array} before
- * @param {Uint8Array} after
- * @returns {{place: string, old?: Leaf, now?: Leaf}[]}
- */
-export function differences(before, after) {
-  const [olds, nows] = [before, after].map((value) => new Map(leavesOf(value).map((leaf) => [leaf.place, leaf])));
-  return [...new Set([...nows.keys(), ...olds.keys()])]
-    .map((place) => ({ place, old: olds.get(place), now: nows.get(place) }))
-    .filter(({ old, now }) => old?.text !== now?.text || old?.type !== now?.type);
 }

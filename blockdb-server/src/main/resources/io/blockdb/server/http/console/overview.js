@@ -75,7 +75,7 @@ function summaryOf(health, { state, finding: { problem } }) {
     : [
         "info",
         "info",
-        "The history is signed, but not verified yet",
+        "The history is signed",
         "This browser has checked its signature. The server has not read all blocks again since it started.",
       ];
 }
@@ -117,7 +117,7 @@ export async function open(page) {
     const checked = [`The key has signed a history of ${blocks}.`, `That history continues ${since}.`];
     return {
       state: "proved",
-      label: "Verified",
+      label: "Signature valid",
       checked,
       open: ["The content of the blocks. The marks beside records check that."],
     };
@@ -181,7 +181,7 @@ export async function open(page) {
         </div>
         <div class="tiles">
           ${tile("Signed", signed.finding.problem ? "Unknown" : blocks, signed.mark())}
-          ${tile("Last verified", Number.isNaN(verified) ? "Not since the start" : time(verified), verifying)}
+          ${tile("All blocks last verified", Number.isNaN(verified) ? "Not since the start" : time(verified), verifying)}
           ${anchoredTile(health.anchors ?? [])}
         </div>
       </section>

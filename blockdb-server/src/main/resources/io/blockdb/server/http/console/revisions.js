@@ -96,9 +96,10 @@ export function authorOf({ author, authorName }) {
   if (onBehalfOf) {
     /** @type {unknown} */
     const through = principal ? authorOf({ author: principal, authorName }) : "an unnamed program";
-    return html`<span title="The ledger has this user as the program named them.">${stored(quotedIfUnusual(onBehalfOf))}, through ${through}${
-      reference ? html`, reference ${stored(quotedIfUnusual(reference))}` : nothing
-    }</span>`;
+    const why = reference ? html`, reference ${stored(quotedIfUnusual(reference))}` : nothing;
+    return onBehalfOf === principal
+      ? html`${through}${why}`
+      : html`<span title="The ledger has this user as the program named them.">${stored(quotedIfUnusual(onBehalfOf))}, through ${through}${why}</span>`;
   }
   if (authorName !== undefined) {
     return stored(authorName);
@@ -113,7 +114,9 @@ export function authorText({ author, authorName }) {
   const { principal, onBehalfOf, reference } = parseAuthor(author);
   const writer = authorName ?? principal;
   const why = reference ? `, reference ${quotedIfUnusual(reference)}` : "";
-  return onBehalfOf ? `${quotedIfUnusual(onBehalfOf)}, through ${writer || "an unnamed program"}${why}` : writer;
+  return onBehalfOf && onBehalfOf !== principal
+    ? `${quotedIfUnusual(onBehalfOf)}, through ${writer || "an unnamed program"}${why}`
+    : writer + why;
 }
 
 /** @param {Pick<Revision, "author" | "authorName">} revision */

@@ -61,6 +61,8 @@ export class Gaps {
 export const searchField = (label, name, value) =>
   html`<label>${label} <input name=${name} type="search" .value=${value} autocapitalize="none" spellcheck="false" /></label>`;
 
+export const SEARCH_BUTTON = html`<button class="send">${icon("search")}Search</button>`;
+
 /** @param {string} name such as `date:month` */
 export function groupLabel(name) {
   const { field, suffix } = split(name);
@@ -110,9 +112,13 @@ export function recordsForm({ text, prefix, at }, go, readable) {
     ${searchField("Key begins with", "prefix", prefix)}
     <label>As it was on <input name="day" type="date" .value=${day} max=${localTime().day} /></label>
     ${at ? html`<label>at (${zone}) <input name="time" type="time" step="1" .value=${clock} /></label>` : nothing}
-    <button>Search</button>
+    ${SEARCH_BUTTON}
   </form>`;
 }
+
+/** @param {import("./query.js").Filter} filter */
+const filterInWords = ({ field, test, value }) =>
+  `${labelOf(field)} ${TESTS.get(test)?.words ?? "?"} ${value}`.trimEnd();
 
 /** @param {Query} query */
 export const hasTextFilter = ({ filters }) => filters.some(({ test }) => TESTS.get(test)?.kind === "text");
@@ -148,7 +154,8 @@ export function columnChooser(page, all, shown, go) {
  * @param {Query} query
  * @param {Column[]} columns the fields to offer
  * @param {Go} go
- * @param {{form: unknown, groups?: boolean}} options the form above the filters, and whether the totals can have groups
+ * @param {{form: unknown, asked: string[], groups?: boolean}} options the form above the filters, what it asks for in words, and
+ *   whether the totals can have groups
  */
 export function searchView(page, query, columns, go, options) {
   let fields = columns.filter(({ field }) => field !== "");
@@ -245,7 +252,7 @@ export function searchView(page, query, columns, go, options) {
   const adding = () =>
     html`<button type="button" aria-expanded=${Boolean(draft)} @click=${toggle}>${icon(draft ? "dash" : "plus")}Add a filter</button>`;
   const chips = query.filters.map((filter) => {
-    const words = `${labelOf(filter.field)} ${TESTS.get(filter.test)?.words ?? "?"} ${filter.value}`.trimEnd();
+    const words = filterInWords(filter);
     const remove = () => go({ filters: query.filters.filter((other) => other !== filter) });
     return html`<button type="button" class="chip" aria-label="Remove the filter: ${visible(words)}" @click=${remove}>
       ${stored(words, 80)}${icon("cross")}
@@ -258,7 +265,22 @@ export function searchView(page, query, columns, go, options) {
     )
     .map((name) => [name, groupLabel(name)]);
 
-  return () => html`<section class="card" aria-label="Search">
+  // On a phone the controls would fill the first screen. So there they are folded, and the results come first.
+  let unfolded = false;
+  const fold = () => {
+    unfolded = !unfolded;
+    page.redraw();
+  };
+  const asked = [
+    ...options.asked,
+    ...(query.text ? [`any field contains “${query.text}”`] : []),
+    ...query.filters.map(filterInWords),
+  ];
+
+  return () => html`<section class="card search" aria-label="Search">
+    <button type="button" class="fold" aria-expanded=${unfolded} @click=${fold}>
+      ${icon("search")}<span>Search and filter <span class="soft">${stored(asked.join(" · "))}</span></span>${icon(unfolded ? "up" : "down")}
+    </button>
     ${options.form}
     ${
       fields.length + chips.length === 0 && !query.sum && !query.group

@@ -289,6 +289,7 @@ export async function open(page) {
   const known = () => columnsOf([...[...(listing?.rows ?? []), ...gone()].map(({ revision }) => revision), ...sample]);
   const search = searchView(page, query, known().slice(0, COLUMNS_SHOWN), go, {
     form: recordsForm(query, go, readable),
+    asked: query.prefix ? [`key begins with “${query.prefix}”`] : [],
     groups: true,
   });
 

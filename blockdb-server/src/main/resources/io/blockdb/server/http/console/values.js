@@ -1,9 +1,10 @@
 // Shows a value field by field, and the differences between two values.
 
-import { differences, labelOf, leavesOf } from "./fields.js";
+import { differences } from "./client/differences.js";
+import { labelOf, leavesOf } from "./fields.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { facts, stored } from "./parts.js";
-import { counted } from "./text.js";
+import { counted, textOrHex } from "./text.js";
 
 const FIELDS_SHOWN = 200;
 const CHARACTERS_SHOWN = 5000;
@@ -23,18 +24,22 @@ export function fieldsView(value) {
   return html`${facts(shown.map(({ place, text }) => [stored(labelOf(place)), content(text)]))}${rest(leaves.length)}`;
 }
 
+/** @param {string} json */
+const textIn = (json) => (json.startsWith('"') ? String(JSON.parse(json)) : json);
+
 /**
- * The text of a leaf from a little before the place where it differs from another.
+ * The text of a field from a little before the place where it differs from another.
  *
- * @param {import("./fields.js").Leaf} leaf
- * @param {import("./fields.js").Leaf} [other]
+ * @param {string} json
+ * @param {string} [otherJson]
  */
-function differing({ type, text }, other) {
-  if (type === "text" && (text === "" || text.trim() !== text || text === other?.text)) {
+function differing(json, otherJson = "") {
+  const [text, other] = [json, otherJson].map(textIn);
+  if (text !== json && (text === "" || text.trim() !== text || text === other)) {
     return stored(`“${text}”`, CHARACTERS_SHOWN);
   }
   let same = 0;
-  while (same < text.length && text[same] === other?.text[same]) {
+  while (same < text.length && text[same] === other[same]) {
     same++;
   }
   return stored(same > 300 ? "…" + text.slice(same - 100) : text, CHARACTERS_SHOWN);
@@ -45,12 +50,16 @@ function differing({ type, text }, other) {
  * @param {Uint8Array} after
  */
 export function differencesView(before, after) {
-  const changed = differences(before, after);
+  const wholes = () => {
+    const [old, now] = [before, after].map((value) => JSON.stringify(textOrHex(value)));
+    return old === now ? [] : [{ place: "", before: old, after: now }];
+  };
+  const changed = differences(before, after) ?? wholes();
   if (changed.length === 0) {
     return html`<p class="soft">No field has changed.</p>`;
   }
   const rows = changed.slice(0, FIELDS_SHOWN).map(
-    ({ place, old, now }) =>
+    ({ place, before: old, after: now }) =>
       /** @type {[unknown, unknown]} */ ([
         stored(labelOf(place)),
         html`<span class="change">

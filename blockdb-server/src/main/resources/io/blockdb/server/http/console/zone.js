@@ -68,3 +68,29 @@ export function inputOf(moment) {
 /** @param {string} moment that a read asks for. The end of today has not come yet, and stands for the present. */
 export const unlessPresent = (moment) =>
   moment === "" || (moment.includes(END_OF_DAY) && microsOf(moment) > Date.now() * 1000) ? undefined : moment;
+
+/**
+ * Common periods by the reader's calendar, in which a week begins on Monday. Each has the day before it, and its last day. That
+ * is empty if the period has not ended.
+ *
+ * @returns {Map<string, string[]>}
+ */
+export function presets() {
+  const today = localTime().day;
+  const [year, month, day] = today.split("-").map(Number);
+  /** @type {(inMonth: number, onDay?: number) => string} Day 0 is the last one of the month before. */
+  const date = (inMonth, onDay = 0) => new Date(Date.UTC(year, inMonth - 1, onDay)).toISOString().slice(0, 10);
+  const sunday = day - (new Date(today).getUTCDay() || 7);
+  const quarter = month - ((month - 1) % 3);
+  return new Map([
+    ["all time", ["", ""]],
+    ["today", [date(month, day - 1), ""]],
+    ["yesterday", [date(month, day - 2), date(month, day - 1)]],
+    ["this week", [date(month, sunday), ""]],
+    ["last week", [date(month, sunday - 7), date(month, sunday)]],
+    ["this month", [date(month), ""]],
+    ["last month", [date(month - 1), date(month)]],
+    ["last quarter", [date(quarter - 3), date(quarter)]],
+    ["last year", [date(-11), date(1)]],
+  ]);
+}

@@ -10,8 +10,10 @@ import { writtenName } from "./find/fields.js";
  * @property {string} [after] its JSON in the second value, unless that lacks it
  */
 
-/** Matching two lists compares each element with each. Longer lists are compared by position. */
-const COMPARISONS_MAX = 1_000_000;
+// Beyond these limits an array is shown whole, as on the command line.
+const COMPARISONS_MAX = 250_000;
+const ELEMENTS_MAX = 1000;
+const ARRAY_NAME_LENGTH_MAX = 128;
 
 /**
  * @param {unknown} value
@@ -31,13 +33,13 @@ export const jsonOf = (value) => {
 };
 
 /**
- * The positions of a longest common subsequence. A common beginning is left out, and a common end has only its first pair.
+ * The stretches in which two lists differ, by their longest common subsequence. None if they differ over too long a stretch.
  *
  * @param {string[]} old
  * @param {string[]} now
- * @returns {Generator<[number, number]>}
+ * @returns {Generator<{removed: number[], added: number[]}>} indexes
  */
-function* matches(old, now) {
+function* edits(old, now) {
   let [start, oldEnd, nowEnd] = [0, old.length, now.length];
   while (start < oldEnd && start < nowEnd && old[start] === now[start]) {
     start++;
@@ -46,70 +48,84 @@ function* matches(old, now) {
     [oldEnd, nowEnd] = [oldEnd - 1, nowEnd - 1];
   }
   const [rows, columns] = [oldEnd - start, nowEnd - start];
-  if (rows * columns > 0 && rows * columns <= COMPARISONS_MAX) {
-    const longest = Array.from({ length: rows + 1 }, () => new Uint16Array(columns + 1));
-    for (let i = rows - 1; i >= 0; i--) {
-      for (let j = columns - 1; j >= 0; j--) {
-        const same = old[start + i] === now[start + j];
-        longest[i][j] = same ? longest[i + 1][j + 1] + 1 : Math.max(longest[i + 1][j], longest[i][j + 1]);
-      }
-    }
-    for (let [i, j] = [0, 0]; i < rows && j < columns; ) {
-      if (old[start + i] === now[start + j]) {
-        yield [start + i++, start + j++];
-      } else if (longest[i + 1][j] >= longest[i][j + 1]) {
-        i++;
-      } else {
-        j++;
-      }
+  if (rows * columns > COMPARISONS_MAX || Math.abs(rows - columns) > ELEMENTS_MAX) {
+    return;
+  }
+  /** @type {(i: number, j: number) => boolean} */
+  const same = (i, j) => i < rows && j < columns && old[start + i] === now[start + j];
+  const longest = Array.from({ length: rows + 1 }, () => new Uint16Array(columns + 1));
+  for (let i = rows - 1; i >= 0; i--) {
+    for (let j = columns - 1; j >= 0; j--) {
+      longest[i][j] = same(i, j) ? longest[i + 1][j + 1] + 1 : Math.max(longest[i + 1][j], longest[i][j + 1]);
     }
   }
-  yield [oldEnd, nowEnd];
+  for (let [i, j] = [0, 0]; i < rows || j < columns; i++, j++) {
+    const [removed, added] = /** @type {number[][]} */ ([[], []]);
+    while ((i < rows || j < columns) && !same(i, j)) {
+      if (j === columns || (i < rows && longest[i + 1][j] >= longest[i][j + 1])) {
+        removed.push(start + i++);
+      } else {
+        added.push(start + j++);
+      }
+    }
+    yield { removed, added };
+  }
 }
 
 /** @type {(place: string, old: unknown[], now: unknown[]) => Generator<Difference>} */
 function* compareLists(place, old, now) {
-  let [i, j] = [0, 0];
-  for (const [oldMatch, nowMatch] of matches(old.map(jsonOf), now.map(jsonOf))) {
-    // Between two matches, the elements that face each other count as edited.
-    for (; i < oldMatch && j < nowMatch; i++, j++) {
-      yield* compareValues(`${place}[${j + 1}]`, old[i], now[j]);
+  const [before, after] = [old.map(jsonOf), now.map(jsonOf)];
+  const at = (/** @type {number} */ index) => `${place}[${index + 1}]`;
+  for (const { removed, added } of edits(before, after)) {
+    // Only if as many elements came as went is it clear which one became which.
+    if (removed.length !== added.length) {
+      yield* removed.map((i) => ({ place: at(i), before: before[i] }));
+      yield* added.map((j) => ({ place: at(j), after: after[j] }));
+      continue;
     }
-    for (; i < oldMatch; i++) {
-      yield { place: `${place}[${i + 1}]`, before: jsonOf(old[i]) };
+    for (const [i, j] of removed.map((index, k) => [index, added[k]])) {
+      yield* isObject(old[i]) && isObject(now[j])
+        ? compareFields(at(j), old[i], now[j], true)
+        : [{ place: at(j), before: before[i], after: after[j] }];
     }
-    for (; j < nowMatch; j++) {
-      yield { place: `${place}[${j + 1}]`, after: jsonOf(now[j]) };
-    }
-    [i, j] = [i + 1, j + 1];
   }
 }
 
-/** @type {(place: string, old: unknown, now: unknown) => Generator<Difference>} A missing field is undefined. */
-function* compareValues(place, old, now) {
-  if (Array.isArray(old) && Array.isArray(now)) {
-    return yield* compareLists(place, old, now);
+/** @param {unknown} value */
+const fieldsOf = (value) => new Map(isObject(value) ? Object.entries(value) : []);
+
+/** @type {(place: string, old: unknown, now: unknown, inList: boolean) => Generator<Difference>} */
+function* compareFields(place, old, now, inList) {
+  const [before, after] = [old, now].map(fieldsOf);
+  for (const name of new Set([...after.keys(), ...before.keys()])) {
+    yield* compareValues((place && `${place}.`) + writtenName(name), before.get(name), after.get(name), inList);
   }
-  const fields = [old, now].map((value) => new Map(isObject(value) ? Object.entries(value) : []));
-  const [before, after] = [old, now].map((one, i) => (one === undefined || fields[i].size ? undefined : jsonOf(one)));
-  if (before !== after && (place || !isObject(old) || !isObject(now))) {
-    yield { place, before, after };
+}
+
+/** @type {typeof compareFields} A missing field is undefined. An array within a list is compared as a whole. */
+function* compareValues(place, old, now, inList) {
+  const [before, after] = [old, now].map((one) => (one === undefined || fieldsOf(one).size ? undefined : jsonOf(one)));
+  if (before !== after) {
+    const areLists = !inList && place.length <= ARRAY_NAME_LENGTH_MAX && Array.isArray(old) && Array.isArray(now);
+    const elements = areLists ? [...compareLists(place, old, now)] : [];
+    yield* elements.length > 0 && elements.length <= ELEMENTS_MAX ? elements : [{ place, before, after }];
   }
-  for (const name of new Set([...fields[1].keys(), ...fields[0].keys()])) {
-    yield* compareValues((place && `${place}.`) + writtenName(name), fields[0].get(name), fields[1].get(name));
-  }
+  yield* compareFields(place, old, now, inList);
 }
 
 /**
  * @param {Uint8Array} before
  * @param {Uint8Array} after
- * @returns {Difference[] | undefined} undefined unless both are JSON objects or arrays that have no field twice
+ * @returns {Difference[] | undefined} undefined unless both are JSON objects, or both arrays, without a field twice
  */
 export function differences(before, after) {
   try {
     // A symbol keeps the digits of a number, and is no text.
     const [old, now] = [before, after].map((value) => parseJson(toText(value), Symbol));
-    return old instanceof Object && now instanceof Object ? [...compareValues("", old, now)] : undefined;
+    if (isObject(old) && isObject(now)) {
+      return [...compareFields("", old, now, false)];
+    }
+    return Array.isArray(old) && Array.isArray(now) ? [...compareValues("", old, now, false)] : undefined;
   } catch {
     return undefined;
   }

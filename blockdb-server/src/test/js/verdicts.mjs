@@ -1,4 +1,5 @@
-// Checks files as the page /check does, and prints for each 0 (proved), 1 (not valid) or 3 (could not). Usage:
+// Checks files as the page /check does, and prints for each 0 (proved), 1 (not valid) or 3 (could not).
+// For the evidence of a question, its verdict follows the 0. Usage:
 //   node verdicts.mjs KEY_FILE THRESHOLD FILE...
 
 import { readFileSync } from "node:fs";
@@ -10,8 +11,8 @@ for (const file of files) {
   try {
     const text = verifier.savedText(readFileSync(file));
     if (text.startsWith("<")) {
-      const { page, foundPage } = await verifier.checkEvidence(text, signers, Number(threshold));
-      console.log(page === foundPage ? "0" : "1");
+      const { page, foundPage, selection } = await verifier.checkEvidence(text, signers, Number(threshold));
+      console.log(page !== foundPage ? "1" : selection ? `0 ${selection.sentence}` : "0");
       continue;
     }
     const json = verifier.savedJson(text);

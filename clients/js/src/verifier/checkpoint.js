@@ -196,6 +196,24 @@ export function parseCheckpoint(note) {
 }
 
 /**
+ * The keys of the ledger that have signed. A wrong signature of one of them is refused.
+ *
+ * @param {Checkpoint} checkpoint
+ * @param {Key[][]} signers
+ */
+export async function signedKeys(checkpoint, signers) {
+  /** @type {Key[]} */
+  const signed = [];
+  for (const key of signers.flat().filter(({ name }) => name === checkpoint.origin)) {
+    for (const signature of checkpoint.signatures.filter((one) => one.name === key.name && one.id === key.id)) {
+      must(await isSigned(key, checkpoint.text, signature.bytes), `the signature of key ${key.id} is wrong`);
+      signed.push(key);
+    }
+  }
+  return signed;
+}
+
+/**
  * Checks every signature of a known key, and that enough signers of the ledger have signed. Returns how many.
  *
  * @param {Checkpoint} checkpoint
@@ -210,14 +228,7 @@ export async function checkSignatures(checkpoint, everyone, threshold) {
   if (!Number.isInteger(threshold) || threshold < 1 || threshold > signers.length) {
     throw new Unreadable(`the number of signers who must have signed has to be 1 to ${signers.length}`);
   }
-  /** @type {Key[]} */
-  const signed = [];
-  for (const key of signers.flat()) {
-    for (const signature of checkpoint.signatures.filter((one) => one.name === key.name && one.id === key.id)) {
-      must(await isSigned(key, checkpoint.text, signature.bytes), `the signature of key ${key.id} is wrong`);
-      signed.push(key);
-    }
-  }
+  const signed = await signedKeys(checkpoint, signers);
   const count = (/** @type {Key[]} */ keys) => signers.filter((own) => own.some((key) => keys.includes(key))).length;
   const current = count(signed.filter(({ end }) => !end));
   if (current >= threshold) {

@@ -11,9 +11,10 @@ import {
   parseKey,
   parseSigners,
 } from "./checkpoint.js";
-import { hashesOf, mustHave, numberOf, StrictJson } from "./json.js";
+import { hashesOf, mustHave, numberOf, StrictJson, stringOf } from "./json.js";
 import { shardOf } from "./layout.js";
-import { checkParsed, receiptOf } from "./receipt.js";
+import { checkAnswer, parseQuestion, selectionOf } from "./question.js";
+import { checkParsed, receiptUnder } from "./receipt.js";
 import { must, Refused, Unreadable } from "./refused.js";
 import { keysOutside } from "./search.js";
 import { checkPage, parsePage } from "./state.js";
@@ -38,16 +39,6 @@ const fieldsOf = (/** @type {string} */ line) => new StrictJson(line).whole();
 const isLineOf = (/** @type {string} */ kind, line = "") => line.startsWith(`{"${kind}":`);
 
 /**
- * @param {Map<string, unknown>} fields
- * @param {string} name
- */
-function stringOf(fields, name) {
-  const value = fields.get(name);
-  must(typeof value === "string", `${name} is not a string`);
-  return value;
-}
-
-/**
  * The first 16 bytes of the SHA-256 of a verifier key's text, in groups of four hex digits.
  *
  * @param {string} key
@@ -60,11 +51,13 @@ export async function fingerprintOf(key) {
 function parseBeginning(line) {
   const fields = fieldsOf(line);
   const version = numberOf(fields, "evidence");
-  if (version > 2) {
+  if (version > 3) {
     throw new Unreadable("the file has a newer format than this verifier knows");
   }
-  const names = ["evidence", "table", "kind", "key", "shard", "shards", "values", "made", "page", "keys", "checkpoint"];
-  mustHave(fields, names);
+  const chosen = version === 3 ? ["from", "to", "filters", "sum", "group_by"] : ["key"];
+  const rest = ["shard", "shards", "values", "made", "page", "keys", "checkpoint"];
+  mustHave(fields, ["evidence", "table", "kind", ...chosen, ...rest]);
+  const question = version === 3 ? parseQuestion(fields) : undefined;
   const [table, kind, values, keys] = [
     stringOf(fields, "table"),
     ...["kind", "values", "keys"].map(fields.get, fields),
@@ -73,7 +66,7 @@ function parseBeginning(line) {
   must(
     version >= 1 &&
       !table.startsWith("_") &&
-      (kind === "key" || kind === "prefix") &&
+      (question || kind === "key" || kind === "prefix") &&
       (values === "shown" || values === "withheld") &&
       Array.isArray(keys) &&
       shard < shards &&
@@ -84,7 +77,8 @@ function parseBeginning(line) {
     version,
     table,
     oneKey: kind === "key",
-    key: base64(fields.get("key"), "key"),
+    question,
+    key: question ? new Uint8Array() : base64(fields.get("key"), "key"),
     shard,
     shards,
     values: values === "shown",
@@ -105,14 +99,7 @@ function parseBeginning(line) {
 async function checkRevision(line, part, signers, threshold) {
   const fields = fieldsOf(line);
   mustHave(fields, ["record", "text", "salt", "receipt", "erasure"]);
-  /** @param {unknown} object */
-  const underHead = (object) => {
-    must(object instanceof Map, "a receipt is missing");
-    const parsed = receiptOf(object);
-    must(parsed.checkpoint.note === part.head.note, "a receipt has another checkpoint than the file");
-    return parsed;
-  };
-  const receipt = underHead(fields.get("receipt"));
+  const receipt = receiptUnder(part.head, fields.get("receipt"));
   const which = `entry ${receipt.sequence}`;
   if (fields.get("text") !== null || fields.get("salt") !== null) {
     must(receipt.value === null, `${which} has two values`);
@@ -134,7 +121,7 @@ async function checkRevision(line, part, signers, threshold) {
   if (fields.get("erasure") === null) {
     return { ...entry, erasure: null };
   }
-  const erasure = await checkParsed(underHead(fields.get("erasure")), signers, threshold);
+  const erasure = await checkParsed(receiptUnder(part.head, fields.get("erasure")), signers, threshold);
   must(
     erasure.table === "_erasures" &&
       erasure.key.length === 8 &&
@@ -248,11 +235,11 @@ async function checkPart(lines, signers, threshold) {
   await Promise.all(part.keys.map(parseKey)).catch(() => {
     throw new Refused("a key in the first line of the data is not valid");
   });
-  const [records, authors, pages, anchored] = [
-    take("record"),
-    take("author"),
-    take("state", "old_size"),
-    take("anchor"),
+  const { question } = part;
+  const ofQuestion = (/** @type {string} */ kind) => (question ? take(kind) : []);
+  const [bounds, records, listed, authors, count, roots, states, anchored] = [
+    ...[ofQuestion("start"), take("record"), ofQuestion("listed"), take("author")],
+    ...[ofQuestion("count"), ofQuestion("roots"), take("state", "old_size"), take("anchor")],
   ];
   must(at === lines.length - 1 && isLineOf("seal", lines[at]), "the seal is missing, or a line is out of place");
   const signed = await checkSignatures(part.head, signers, threshold);
@@ -276,12 +263,13 @@ async function checkPart(lines, signers, threshold) {
       return [stringOf(fields, "author"), stringOf(fields, "name")];
     }),
   );
-  const complete = pages.length > 0;
-  const shown = complete ? await checkCompleteness(pages, part, revisions, signers, threshold) : [];
+  const answer = question && await checkAnswer({ ...part, question, revisions, signers, threshold }, { bounds, listed, count, roots, states });
+  const complete = !question && states.length > 0;
+  const shown = complete ? await checkCompleteness(states, part, revisions, signers, threshold) : (answer?.shown ?? []);
   const anchors = await Promise.all(anchored.map((line) => checkAnchor(line, part.head)));
   const sealedBy = await checkSeal(lines, part.head, signers);
   const fingerprint = await fingerprintOf(sealedBy);
-  return { ...part, signed, revisions, names, complete, shown, anchors, sealedBy, fingerprint };
+  return { ...part, signed, revisions, names, answer, complete, shown, anchors, sealedBy, fingerprint };
 }
 
 /**
@@ -298,7 +286,7 @@ export async function checkEvidenceData(data, signers, threshold) {
   for (const text of data.split(/(?<=\n)(?=\{"evidence":)/)) {
     parts.push(await checkPart(text.replace(/\n$/, "").split("\n"), signers, threshold));
   }
-  const [{ table, oneKey, key, shards, values, made, page }] = parts;
+  const [{ table, question, answer, oneKey, key, shards, values, made, page }] = parts;
   const needed = oneKey ? 1 : shards;
   must(parts.length === needed, `the file has the records of ${parts.length} ledgers, not ${needed}`);
   must(
@@ -306,6 +294,8 @@ export async function checkEvidenceData(data, signers, threshold) {
       parts.every(
         (part, i) =>
           part.table === table &&
+          JSON.stringify(part.question) === JSON.stringify(question) &&
+          part.answer?.layout === answer?.layout &&
           part.oneKey === oneKey &&
           equal(part.key, key) &&
           part.shards === shards &&
@@ -316,9 +306,16 @@ export async function checkEvidenceData(data, signers, threshold) {
       ),
     "the parts of the file do not belong together",
   );
+  const origins = parts.map(({ head }) => ledgerOf(head.origin));
+  must(
+    !question || signers.flat().every(({ name }) => origins.includes(ledgerOf(name))),
+    "the file lacks a ledger that the keys name. A shard is missing, or the keys belong to several databases",
+  );
+  const selection = question && selectionOf(parts.flatMap((part) => part.answer ?? []));
+  const keys = question ? parts.flatMap((part) => part.revisions.map((entry) => entry.key)) : [key];
   const revealedKeys = keysOutside(
     parts.flatMap((part) => part.shown),
-    { oneKey, key },
+    { keys, arePrefixes: !question && !oneKey },
   );
   return {
     table,
@@ -327,7 +324,9 @@ export async function checkEvidenceData(data, signers, threshold) {
     values,
     made,
     page,
-    complete: parts.every((part) => part.complete),
+    question,
+    selection,
+    complete: selection ? selection.word === "proved" : parts.every((part) => part.complete),
     revealedKeys,
     parts,
   };
@@ -340,7 +339,8 @@ export async function checkEvidenceData(data, signers, threshold) {
  */
 export async function ownSigners(data) {
   const beginnings = data.split("\n").filter((line) => isLineOf("evidence", line));
-  return parseSigners(beginnings.map((line) => parseBeginning(line).keys));
+  // The verdict on a question says how many have signed its count, so there each key is a signer.
+  return parseSigners(beginnings.map(parseBeginning).flatMap(({ question, keys }) => (question ? keys.map((key) => [key]) : [keys])));
 }
 
 /**

@@ -112,6 +112,9 @@ export class StrictJson {
   object(depth) {
     const fields = new Map();
     this.need(/\{/y, "{");
+    if (depth > 1 && this.take(/\}/y) !== null) {
+      return fields;
+    }
     do {
       const name = this.string();
       must(!fields.has(name), `the field ${name} occurs twice`);
@@ -153,6 +156,16 @@ export function numberOf(fields, name) {
   const number = fields.get(name);
   must(typeof number === "number" && number <= Number.MAX_SAFE_INTEGER, `${name} is not a number`);
   return number;
+}
+
+/**
+ * @param {Map<string, unknown>} fields
+ * @param {string} name
+ */
+export function stringOf(fields, name) {
+  const value = fields.get(name);
+  must(typeof value === "string", `${name} is not a string`);
+  return value;
 }
 
 /**

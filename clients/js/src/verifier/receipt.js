@@ -135,6 +135,19 @@ export function receiptOf(fields) {
 }
 
 /**
+ * Parses a receipt of an evidence file, which must have the file's checkpoint.
+ *
+ * @param {import("./checkpoint.js").Checkpoint} head
+ * @param {unknown} object
+ */
+export function receiptUnder(head, object) {
+  must(object instanceof Map, "a receipt is missing");
+  const parsed = receiptOf(object);
+  must(parsed.checkpoint.note === head.note, "a receipt has another checkpoint than the file");
+  return parsed;
+}
+
+/**
  * Parses a receipt, or throws Unreadable. It proves nothing.
  *
  * @param {string} text

@@ -130,18 +130,18 @@ export async function searchRuns(runs, { low, high, at, history }) {
  * another key has it too.
  *
  * @param {string[]} shown
- * @param {{oneKey: boolean, key: Uint8Array}} chosen a key or a prefix
+ * @param {{keys: Uint8Array[], arePrefixes: boolean}} chosen
  * @returns {{key: Uint8Array, whole: boolean}[]}
  */
 export function keysOutside(shown, chosen) {
-  const own = binaryOf(chosen.key);
+  const own = chosen.keys.map(binaryOf);
   /** @type {(one: {key: string, whole: boolean}, other?: string) => boolean} */
   const mayBe = ({ key, whole }, other) => (whole ? other === key : Boolean(other?.startsWith(key)));
   return shown
     .map((text) => text.slice(0, ESCAPED_MAX).split("\0\0"))
     .map(([key, ...rest]) => ({ key: key.replace(/\0$/, "").replaceAll("\0\xff", "\0"), whole: rest.length > 0 }))
-    .filter((one) => !mayBe(one, own) && (chosen.oneKey || !one.key.startsWith(own)))
     .sort((one, other) => (one.key === other.key ? +one.whole - +other.whole : one.key < other.key ? -1 : 1))
     .filter((one, i, all) => !mayBe(one, all[i + 1]?.key))
+    .filter((one) => !own.some((key) => mayBe(one, key) || (chosen.arePrefixes && one.key.startsWith(key))))
     .map(({ key, whole }) => ({ key: bytesOf(key), whole }));
 }

@@ -129,12 +129,12 @@ export function parsePage(text) {
 }
 
 /**
- * The root in a proved receipt, and the number of blocks for which the signers confirm it.
+ * The root in a proved receipt.
  *
  * @param {import("./receipt.js").Proved} stated
  * @param {string} table
  */
-function confirmedRoot({ table: home, key, value, sequence, checkpoint }, table) {
+export function rootIn({ table: home, key, value }, table) {
   must(
     home === "_state" && equal(key, new TextEncoder().encode(table)) && value !== null,
     `the receipt does not show a root of table ${table}`,
@@ -142,8 +142,20 @@ function confirmedRoot({ table: home, key, value, sequence, checkpoint }, table)
   const root = ROOT_VALUE.exec(utf8(value, "the root"));
   must(root, "the value in the receipt is not a root in a version that this verifier knows");
   const numbers = root.slice(1, 5).map(Number);
-  const [rootBlocks, , shard, shards] = numbers;
+  const [rootBlocks, entries, shard, shards] = numbers;
   must(numbers.every(Number.isSafeInteger) && shard < shards, "a number in the root is out of range");
+  return { hash: root[5], rootBlocks, entries, shard, shards };
+}
+
+/**
+ * The root in a proved receipt, and the number of blocks for which the signers confirm it.
+ *
+ * @param {import("./receipt.js").Proved} stated
+ * @param {string} table
+ */
+function confirmedRoot(stated, table) {
+  const { sequence, checkpoint } = stated;
+  const { hash, rootBlocks, shard, shards } = rootIn(stated, table);
   const line = CONFIRMED.exec(checkpoint.text);
   must(line && Number(line[1]) === sequence, "the signers have not confirmed this root");
   const confirmed = Number(line[2]);
@@ -151,7 +163,7 @@ function confirmedRoot({ table: home, key, value, sequence, checkpoint }, table)
     rootBlocks <= confirmed && confirmed <= checkpoint.size,
     `the signers confirm ${confirmed} blocks, expected ${rootBlocks} to ${checkpoint.size}`,
   );
-  return { hash: root[5], rootBlocks, shard, shards, confirmed };
+  return { hash, rootBlocks, shard, shards, confirmed };
 }
 
 /**

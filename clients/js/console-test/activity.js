@@ -3,19 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import {
-  changedKeys,
-  dialogOf,
-  marks,
-  press,
-  saved,
-  savedEvidence,
-  settled,
-  tab,
-  textOf,
-  verdictOf,
-  visit,
-} from "./browser.js";
+import { changedKeys, marks, press, saved, savedEvidence, settled, tab, textOf, verdictOf, visit } from "./browser.js";
 import { cli, demo, sharded, single, tokenOfNew } from "./servers.js";
 
 /** @typedef {import("./browser.js").Page} Page */
@@ -89,14 +77,11 @@ test("an auditor finds what Ann has changed in a week, and what was booked into 
   await visit(page, "changes?table=payments&from=2026-03-31&field=date&test=month&value=2026-03&sum=amount");
   assert.deepEqual(await changedKeys(page), ["acme/2026-03/P-1042", "gallo/2026-03/P-1902"]);
   assert.deepEqual(sumsOf(await downloadedRows(page)), [12480, 15380]);
-  await press(page, "Save evidence");
-  assert.match(await dialogOf(page), /covers more .* 2 records of payments\. The file has every record of the table/);
-  await page.keyboard.press("Escape");
   await page.getByLabel("Any field contains").fill("inv-2185");
   await page.keyboard.press("Enter");
   await settled(page);
   assert.equal(await page.locator(":focus").getAttribute("name"), "text");
-  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
+  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome partly");
   assert.match(await textOf(page), /P-1902.*4900\.00/);
   assert.doesNotMatch(await textOf(page), /12480/);
 });
@@ -104,7 +89,7 @@ test("an auditor finds what Ann has changed in a week, and what was booked into 
 test("in the reader's zone, times and entered days agree, and an address keeps its meaning", async (t) => {
   const server = await demo();
   const page = await tab(t, server, server.token, { timezoneId: "Asia/Tokyo" });
-  await visit(page, "activity?author=ben&to=2026-12-15");
+  await visit(page, "activity?author=ben&from=2026-11-30&to=2026-12-15");
   assert.match(await textOf(page), /15 Dec 2026, 18:\S+ UTC /);
   await press(page, "Show them in Asia/Tokyo");
   await press(page, "Search");
@@ -138,12 +123,14 @@ test("sums and files cover the rows beyond the page, as on the command line", as
   await press(page, "Show more");
   assert.deepEqual([await downloadedRows(page), await marks(page)], [expected, "partly partly"]);
 
-  await visit(page, "activity?table=fees");
+  await visit(page, "activity?table=fees&kind=records");
   const rows = await downloadedRows(page);
   await press(page, "Show more");
   assert.deepEqual([await changedKeys(page), rows.length, sumsOf(rows)], [rows.map(({ key }) => key), 29, [0, 6.5]]);
   const log = ["--url", server.url, "log", "--table", table, "--for-spreadsheet"];
   assert.deepEqual(rows, rowsOf(await cli(log, server.token)));
+  await visit(page, "activity?table=fees&kind=rules");
+  assert.deepEqual(await downloadedRows(page), rowsOf(await cli([...log, "--scope", "admin"], server.token)));
 });
 
 test("a rare field, a long value and the steps within a period can all be taken away", async (t) => {

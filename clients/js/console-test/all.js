@@ -9,5 +9,6 @@ import "./lists.js";
 import "./import.js";
 import "./officer.js";
 import "./people.js";
+import "./questions.js";
 import "./sign-on.js";
 import "./trust.js";

@@ -165,11 +165,12 @@ export async function savedEvidence(page) {
   const warning = page.getByRole("button", { name: "Save with the proof" });
   const download = page.waitForEvent("download");
   await press(page, "Save evidence");
-  const ofChanges = page.getByRole("button", { name: "Save the file of" }).first();
-  if (await ofChanges.isVisible()) {
-    await ofChanges.press("Enter");
+  const ofTable = page.getByRole("button", { name: "Save the file" });
+  if (await ofTable.isVisible()) {
+    await ofTable.press("Enter");
     await settled(page);
   }
+  assert.deepEqual(await page.locator(".toast").allInnerTexts(), []);
   // Only some proofs show another key.
   return (await warning.isVisible()) ? saved(page, "Save with the proof") : kept(await download);
 }

@@ -15,6 +15,8 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     await visit(page, "");
     await logIn(page, "auditor", server.password);
     await page.getByText("Log out").waitFor();
+    await settled(page);
+    assert.doesNotMatch(await textOf(page), /not verified/);
     await press(page, "Verify now");
     assert.match(await textOf(page), /The history is intact/);
 
@@ -50,8 +52,9 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     const ofRecord = await savedEvidence(page);
 
     assert.equal(await verdictOf(page, ofRecord), "outcome valid");
-    assert.equal(await verdictOf(page, file), "outcome valid");
     assert.match(await textOf(page), /P-1042.*12480\.00.*10480\.00/);
+    assert.equal(await verdictOf(page, file), "outcome partly");
+    assert.ok((await textOf(page)).includes(`Sum of amount Records ${sum} ${march.length} `));
     const whole = await readFile(file, "utf8");
     const forgeries = [
       whole.replace("10480.00", "10490.00"),

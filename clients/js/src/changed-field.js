@@ -1,10 +1,10 @@
 // The filter `changedField` of a verified diff. It decides as the server does.
 
 import { parseJson, toText } from "./codec.js";
-import { isObject, VALUE_BYTES_MAX } from "./diff.js";
+import { isObject, VALUE_BYTES_MAX } from "./differences.js";
 import { PLAIN } from "./find/fields.js";
 
-/** @import { Entry } from "./entry.js" */
+/** @typedef {{value: Uint8Array | null}} Entry */
 
 const NAME = new RegExp(`${PLAIN}+|"(?:[^"]|"")*"(?!")|'(?:[^']|'')*'(?!')`, "gu");
 

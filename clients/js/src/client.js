@@ -1,7 +1,7 @@
 import { parseJson, toKey } from "./codec.js";
 import { activity, diffTotals, plainDiff } from "./diff.js";
 import { messageOf } from "./errors.js";
-import { fetchEvidence } from "./evidence.js";
+import { evidenceCall, fetchEvidence } from "./evidence.js";
 import { Http } from "./http.js";
 import { checked } from "./options.js";
 import { pageable } from "./paging.js";
@@ -398,14 +398,14 @@ export class BlockDb {
   }
 
   /**
-   * An evidence file of the record `key`, of all records with `prefix`, or of the whole table. Its data is checked with the
-   * client's keys and checkpoints. Look at `revealedKeys` before you hand it out.
+   * An evidence file of the record `key`, of all records with `prefix`, of the whole table, or of a `question`. Its
+   * data is checked with the client's keys and checkpoints. Look at `revealedKeys` before you hand it out.
    *
    * @param {EvidenceOptions} [options]
    * @returns {Promise<EvidenceFile>}
    */
   async evidenceFile(options = {}) {
-    checked("evidence", options);
+    checked(evidenceCall(options), options);
     return fetchEvidence(this.#reads.trust(), options);
   }
 

@@ -1,9 +1,7 @@
 // What has changed between two moments, as the server says. `verified-diff.js` derives the same from evidence.
 
-import { parseJson, toText } from "./codec.js";
-import { isObject, jsonOf } from "./differences.js";
+import { fieldChanges } from "./differences.js";
 import { readEntry } from "./entry.js";
-import { writtenName } from "./find/fields.js";
 import { formatDecimal, parseDecimal, plus } from "./find/values.js";
 import { Paging } from "./paging.js";
 import { pages, rangeOf, reportGaps, textOf } from "./reads.js";
@@ -12,62 +10,11 @@ import { pages, rangeOf, reportGaps, textOf } from "./reads.js";
  * @import { Fields } from "./codec.js"
  * @import { Http } from "./http.js"
  * @import { ActivityEntry, ActivityOptions } from "./types.js"
- * @import { ChangeKind, DiffOptions, DiffTotals, FieldChange, Query, RecordChange } from "./types.js"
+ * @import { ChangeKind, DiffOptions, DiffTotals, Query, RecordChange } from "./types.js"
  */
 
 /** @type {ChangeKind[]} */
 export const KINDS = ["added", "changed", "deleted", "expired", "erased"];
-
-export const VALUE_BYTES_MAX = 128 << 10;
-
-/** Each name repeats those around it, so all names can be much longer than the value. */
-const NAMES_MAX = 4 * VALUE_BYTES_MAX;
-
-/**
- * The fields in which two JSON objects differ, sorted by name. Arrays are compared as a whole, and numbers as they are written.
- *
- * @param {Uint8Array | null} [before]
- * @param {Uint8Array | null} [after]
- * @returns {FieldChange[] | undefined} undefined unless both are JSON objects of at most 128 KiB that have no field twice
- */
-export function fieldChanges(before, after) {
-  const [first, second] = [before, after].map((value) =>
-    value && value.length <= VALUE_BYTES_MAX ? flat(value) : undefined,
-  );
-  if (!first || !second) {
-    return undefined;
-  }
-  return [...new Set([...first.keys(), ...second.keys()])]
-    .sort()
-    .map((field) => ({ field, before: first.get(field), after: second.get(field) }))
-    .filter((change) => change.before !== change.after);
-}
-
-/**
- * The JSON of the innermost fields of an object, by their names.
- *
- * @param {Uint8Array} value
- */
-export function flat(value) {
-  /** @type {Map<string, string>} */
-  const fields = new Map();
-  let names = 0;
-  /** @type {(object: object, path: string) => boolean} */
-  const add = (object, path) =>
-    Object.entries(object).every(([name, inner]) => {
-      const field = path + writtenName(name);
-      names += field.length;
-      const isBranch = isObject(inner) && Object.keys(inner).length > 0;
-      return names <= NAMES_MAX && (isBranch ? add(inner, `${field}.`) : fields.set(field, jsonOf(inner)));
-    });
-  try {
-    // A symbol keeps the digits of a number, and is no text.
-    const parsed = parseJson(toText(value), Symbol);
-    return isObject(parsed) && add(parsed, "") ? fields : undefined;
-  } catch {
-    return undefined;
-  }
-}
 
 /**
  * What a function reads from each page.

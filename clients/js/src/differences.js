@@ -1,9 +1,10 @@
-// What people are shown of two JSON values: the fields that differ, with arrays compared as lists.
+// Compares two JSON values: field by field for programs, and with arrays as lists for people.
 
 import { parseJson, toText } from "./codec.js";
 import { writtenName } from "./find/fields.js";
 
 /**
+ * @import { FieldChange } from "./types.js"
  * @typedef {object} Difference
  * @property {string} place such as `lines[2].price`. Positions begin with 1. Only a removed element has its old position
  * @property {string} [before] its JSON in the first value, unless that lacks it
@@ -15,6 +16,57 @@ const COMPARISONS_MAX = 250_000;
 const ELEMENTS_MAX = 1000;
 const ARRAY_NAME_LENGTH_MAX = 128;
 
+export const VALUE_BYTES_MAX = 128 << 10;
+
+/** Each name repeats those around it, so all names can be much longer than the value. */
+const NAMES_MAX = 4 * VALUE_BYTES_MAX;
+
+/**
+ * The fields in which two JSON objects differ, sorted by name. Arrays are compared as a whole, and numbers as they are written.
+ *
+ * @param {Uint8Array | null} [before]
+ * @param {Uint8Array | null} [after]
+ * @returns {FieldChange[] | undefined} undefined unless both are JSON objects of at most 128 KiB that have no field twice
+ */
+export function fieldChanges(before, after) {
+  const [first, second] = [before, after].map((value) =>
+    value && value.length <= VALUE_BYTES_MAX ? flat(value) : undefined,
+  );
+  if (!first || !second) {
+    return undefined;
+  }
+  return [...new Set([...first.keys(), ...second.keys()])]
+    .sort()
+    .map((field) => ({ field, before: first.get(field), after: second.get(field) }))
+    .filter((change) => change.before !== change.after);
+}
+
+/**
+ * The JSON of the innermost fields of an object, by their names.
+ *
+ * @param {Uint8Array} value
+ */
+export function flat(value) {
+  /** @type {Map<string, string>} */
+  const fields = new Map();
+  let names = 0;
+  /** @type {(object: object, path: string) => boolean} */
+  const add = (object, path) =>
+    Object.entries(object).every(([name, inner]) => {
+      const field = path + writtenName(name);
+      names += field.length;
+      const isBranch = isObject(inner) && Object.keys(inner).length > 0;
+      return names <= NAMES_MAX && (isBranch ? add(inner, `${field}.`) : fields.set(field, jsonOf(inner)));
+    });
+  try {
+    // A symbol keeps the digits of a number, and is no text.
+    const parsed = parseJson(toText(value), Symbol);
+    return isObject(parsed) && add(parsed, "") ? fields : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * @param {unknown} value
  * @returns {value is object}
@@ -22,7 +74,7 @@ const ARRAY_NAME_LENGTH_MAX = 128;
 export const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** @type {(value: unknown) => string} The compact JSON of a value whose numbers are symbols. */
-export const jsonOf = (value) => {
+const jsonOf = (value) => {
   if (Array.isArray(value)) {
     return `[${value.map(jsonOf)}]`;
   }
@@ -114,6 +166,8 @@ function* compareValues(place, old, now, inList) {
 }
 
 /**
+ * The places in which two values differ, in the order of the second. Arrays are compared as lists.
+ *
  * @param {Uint8Array} before
  * @param {Uint8Array} after
  * @returns {Difference[] | undefined} undefined unless both are JSON objects, or both arrays, without a field twice

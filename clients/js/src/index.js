@@ -1,5 +1,5 @@
 export { BlockDb } from "./client.js";
-export { fieldChanges } from "./diff.js";
+export { fieldChanges } from "./differences.js";
 export {
   BlockDbError,
   LedgerConflictError,

@@ -47,6 +47,8 @@ const batch = { ...read, ...whom, requestId: text, signal };
 const deletion = { table: text, verify: flag, ifSequence: whole(1) };
 const put = { ...deletion, ifAbsent: flag, ttlSeconds: whole(1) };
 const get = { ...read, ...past, maxAge: millis, signal };
+const answer = { table: text, question: text, where: text, sum: text, withoutCompleteness: flag, signal };
+const steps = { from: moment, to: moment, kinds: object, author: text, changedField: text };
 const attempts = { timeout: millis, retryFor: millis };
 const request = { method: text, query: object, body: object, headers: object, ...attempts, signal };
 
@@ -95,6 +97,9 @@ const CALLS = {
   stateProof: { table: text, get: bytes, history: bytes, ...range, ...past, pageSize: whole(1), verdict, signal },
   bundle: { verdict, signal },
   evidence: { table: text, key: bytes, prefix: bytes, withoutCompleteness: flag, signal },
+  "evidence of diff": { ...answer, ...steps, key: bytes, prefix: bytes, fromKey: bytes, toKey: bytes },
+  "evidence of log": { ...answer, ...steps, reference: text, keyContains: text },
+  "evidence of find": { ...answer, ...past, prefix: bytes, order: text, groupBy: text },
   checkpoints: { signal },
   request: { ...request, number: callback },
   requestText: request,

@@ -478,7 +478,14 @@ export interface Bundle {
   writes: { table: string; key: Uint8Array; deleted: boolean; ledgerId: string; sequence: number; height: number }[];
 }
 
-export interface EvidenceOptions extends CallOptions {
+export interface EvidenceOptions
+  extends CallOptions,
+    Pick<DiffOptions, "from" | "to" | "fromKey" | "toKey" | "kinds" | "author" | "where" | "changedField">,
+    Pick<ActivityOptions, "reference" | "keyContains">,
+    Pick<FindOptions, "at" | "sinceExpired" | "order">,
+    Pick<GroupOptions, "sum" | "groupBy"> {
+  /** Asks for what `diff`, `activity` ("log") or `find` lists with the same options. Default: whole histories. */
+  question?: "diff" | "log" | "find";
   /** Default: "default". */
   table?: string;
   key?: Bytes;
@@ -491,6 +498,8 @@ export interface EvidenceFile {
   html: string;
   /** Whether it proves that no record and no revision is missing. */
   complete: boolean;
+  /** For a question: how well the choice of records is proved. */
+  selection?: { word: "unproved" | "filtered" | "counted" | "proved"; sentence: string };
   /** The keys of other records that this proof shows. Of some it shows only the beginning. */
   revealedKeys: { key: Uint8Array; whole: boolean }[];
 }

@@ -2,13 +2,14 @@
 
 import { ChangedField } from "./changed-field.js";
 import { toBase64 } from "./codec.js";
-import { diffPages, fieldChanges, KINDS, keysOf, plainDiff } from "./diff.js";
+import { diffPages, KINDS, keysOf, plainDiff } from "./diff.js";
 import { RefusedError, UnprovedError } from "./errors.js";
 import { Matcher, Row } from "./find/matcher.js";
 import { countersOf, gapsOf } from "./find/search.js";
 import { leaveTimeOpen, parseAt, proveMoment } from "./moment.js";
 import { rangeOf } from "./reads.js";
 import { Prover } from "./receipts.js";
+import { Timeline } from "./timeline.js";
 import { isAuthor, parseAuthor } from "./verifier/author.js";
 
 /**
@@ -16,12 +17,10 @@ import { isAuthor, parseAuthor } from "./verifier/author.js";
  * @import { Moment } from "./moment.js"
  * @import { ProvedReads } from "./proved.js"
  * @import { Reads } from "./reads.js"
- * @import { ChangeEvent, ChangeKind, DiffOptions, RecordChange } from "./types.js"
+ * @import { ChangeEvent, DiffOptions, RecordChange } from "./types.js"
  * @typedef {Pick<Moment, "at" | "heights" | "includes"> & {timestamp?: number}} State
  * @typedef {{state: State, time: number, isTimeClaimed: boolean}} Bound an end of the period; its time decides what has expired
  */
-
-const EVENTS_MAX = 100;
 
 /**
  * @param {Reads} reads
@@ -237,6 +236,7 @@ class VerifiedDiff {
    */
   async #derive(key, sequences, withOlder) {
     const [from, to] = [this.#from, this.#to];
+    /** @type {Timeline<Entry>} */
     const record = new Timeline();
     for (const entry of await this.#revisions(key, sequences, withOlder)) {
       const expiry = this.#expiryOf(entry);
@@ -252,7 +252,7 @@ class VerifiedDiff {
     }
     record.expire(to.time);
     const { kinds, author } = this.#options;
-    /** @type {(event: ChangeEvent) => boolean} */
+    /** @type {(event: ChangeEvent & {entry: Entry}) => boolean} */
     const isWanted = (event) =>
       (!kinds?.length || kinds.includes(event.kind)) &&
       (author === undefined || isAuthor(event.author, author)) &&
@@ -279,88 +279,4 @@ async function sequencesOf(entries) {
     sequences.push(sequence);
   }
   return sequences;
-}
-
-/** What happens to one record in a period. It takes the revisions in their order. */
-class Timeline {
-  /** @type {ChangeEvent[]} */
-  events = [];
-  /** @type {Entry[]} All that it had. */
-  values = [];
-  /** @type {number | undefined} */
-  #baseSequence;
-  /** @type {Entry | undefined} */
-  #before;
-  /** @type {Entry | undefined} */
-  #current;
-  /** @type {Map<ChangeEvent, Entry>} The value that each event has replaced or ended. */
-  #replaced = new Map();
-
-  /**
-   * @param {Entry} entry a revision from before the period
-   * @param {boolean} isPresent
-   */
-  begin(entry, isPresent) {
-    this.values = isPresent ? [entry] : [];
-    this.#baseSequence = entry.sequence;
-    this.#before = this.values[0];
-    this.#current = this.#before;
-  }
-
-  /** @param {Entry} entry */
-  write(entry) {
-    if (!entry.deleted) {
-      this.expire(entry.timestamp ?? 0);
-      this.values.push(entry);
-    }
-    this.note(entry.deleted ? "deleted" : this.#current ? "changed" : "added", entry, entry);
-    this.#current = entry.deleted ? undefined : entry;
-  }
-
-  /** @param {number} time */
-  expire(time) {
-    if (this.#current?.expiresAt && this.#current.expiresAt <= time) {
-      this.note("expired", this.#current, { timestamp: this.#current.expiresAt });
-      this.#current = undefined;
-    }
-  }
-
-  /**
-   * @param {ChangeKind} kind
-   * @param {Entry} entry
-   * @param {{timestamp?: number, author?: string}} origin
-   */
-  note(kind, entry, { timestamp = 0, author = "" }) {
-    const event = { kind, sequence: entry.sequence, timestamp, author, entry };
-    this.events.push(event);
-    if (this.#current && kind !== "erased") {
-      this.#replaced.set(event, this.#current);
-    }
-  }
-
-  /**
-   * @param {ChangeEvent} event
-   * @param {ChangedField} field
-   */
-  changesField(event, field) {
-    const old = this.#replaced.get(event);
-    return old !== undefined && field.differs(old, event.kind === "changed" ? event.entry : undefined);
-  }
-
-  /**
-   * @param {Uint8Array} key
-   * @returns {RecordChange}
-   */
-  change(key) {
-    const [before, after, all] = [this.#before, this.#current, this.events];
-    const last = all.filter((event) => event.kind !== "erased").at(-1);
-    const isErased = !last || all.some((event) => event.kind === "erased" && event.entry === after);
-    return {
-      ...{ key, before, after, eventCount: all.length, baseSequence: this.#baseSequence },
-      kind: isErased ? "erased" : !after ? last.kind : before ? "changed" : "added",
-      previous: this.values.filter((value) => value !== before && value !== after).at(-1),
-      fields: fieldChanges(before?.value, after?.value),
-      events: all.slice(-EVENTS_MAX).sort((one, other) => one.timestamp - other.timestamp),
-    };
-  }
 }

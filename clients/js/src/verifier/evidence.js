@@ -31,6 +31,7 @@ import { checkPage, parsePage } from "./state.js";
 const OPENING = '\x3cscript id="evidence" type="application/x-ndjson">\n';
 const CLOSING = "\x3c/script>";
 const SHARDS_MAX = 64;
+const TABLE_BYTES_MAX = 255;
 /** WebCrypto answers each call in a task of its own, so many receipts are checked at the same time. */
 const RECEIPTS_AT_ONCE = 200;
 
@@ -65,7 +66,8 @@ function parseBeginning(line) {
   const [shard, shards] = [numberOf(fields, "shard"), numberOf(fields, "shards")];
   must(
     version >= 1 &&
-      !table.startsWith("_") &&
+      /^(?!_)\P{Cc}+$/u.test(table) &&
+      encode(table).length <= TABLE_BYTES_MAX &&
       (question || kind === "key" || kind === "prefix") &&
       (values === "shown" || values === "withheld") &&
       Array.isArray(keys) &&
@@ -263,7 +265,9 @@ async function checkPart(lines, signers, threshold) {
       return [stringOf(fields, "author"), stringOf(fields, "name")];
     }),
   );
-  const answer = question && await checkAnswer({ ...part, question, revisions, signers, threshold }, { bounds, listed, count, roots, states });
+  const answer =
+    question &&
+    (await checkAnswer({ ...part, question, revisions, signers, threshold }, { bounds, listed, count, roots, states }));
   const complete = !question && states.length > 0;
   const shown = complete ? await checkCompleteness(states, part, revisions, signers, threshold) : (answer?.shown ?? []);
   const anchors = await Promise.all(anchored.map((line) => checkAnchor(line, part.head)));
@@ -340,7 +344,9 @@ export async function checkEvidenceData(data, signers, threshold) {
 export async function ownSigners(data) {
   const beginnings = data.split("\n").filter((line) => isLineOf("evidence", line));
   // The verdict on a question says how many have signed its count, so there each key is a signer.
-  return parseSigners(beginnings.map(parseBeginning).flatMap(({ question, keys }) => (question ? keys.map((key) => [key]) : [keys])));
+  return parseSigners(
+    beginnings.map(parseBeginning).flatMap(({ question, keys }) => (question ? keys.map((key) => [key]) : [keys])),
+  );
 }
 
 /**

@@ -21,6 +21,9 @@ import { leadsTo, leafHash } from "./tree.js";
  * @typedef {{start: number, end: number}} Period the blocks from `start` to before `end`
  */
 
+/** The filters whose texts are keys in base64. */
+export const KEY_FILTERS = ["key", "prefix", "from_key", "to_key"];
+
 const NUMBER = "(?:0|[1-9][0-9]{0,15})";
 const MOMENT = new RegExp(`^(${NUMBER}(?:\\.${NUMBER}){0,63})?(?:@(${NUMBER}))?$`);
 
@@ -29,8 +32,8 @@ function parseMoment(fields, name) {
   if (fields.get(name) === null) {
     return null;
   }
-  const [text, cut, time] = MOMENT.exec(stringOf(fields, name)) ?? [];
-  must(text && text.split(/[.@]/).map(Number).every(Number.isSafeInteger), `${name} is not a moment`);
+  const [text = "", cut, time] = MOMENT.exec(stringOf(fields, name)) ?? [];
+  must(text !== "" && text.split(/[.@]/).map(Number).every(Number.isSafeInteger), `${name} is not a moment`);
   return { text, heights: cut?.split(".").map(Number), time: time ? Number(time) : undefined };
 }
 
@@ -46,6 +49,9 @@ export function parseQuestion(fields) {
     names.every((name, i) => /^[a-z_]+$/.test(name) && (i === 0 || names[i - 1] < name)),
     "the names of the filters are wrong, or out of order",
   );
+  for (const name of names.filter((one) => KEY_FILTERS.includes(one))) {
+    base64(filters.get(name), name);
+  }
   return {
     ...{ kind, from, to, sum: stringOf(fields, "sum"), groupBy: stringOf(fields, "group_by") },
     filters: names.map((name) => [name, stringOf(filters, name)]),
@@ -164,7 +170,7 @@ async function checkCount({ table, head, question, signers, threshold }, { start
     question.filters.length > 0 ? shown <= writes : shown === writes,
     `the signers count ${writes} writes in the period, but the file has ${shown}`,
   );
-  const keys = await signedKeys(note, signers);
+  const keys = (await signedKeys(note, signers)).filter((key) => !key.end || key.end.size >= note.size);
   const enough = signers.filter((own) => own.some((key) => keys.includes(key))).length >= threshold;
   return { writes, signed: enough ? await checkSignatures(note, signers, threshold) : 0 };
 }

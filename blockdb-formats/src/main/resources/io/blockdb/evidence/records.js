@@ -37,7 +37,7 @@ export function storiesOf(evidence) {
  * @param {Part} part
  * @param {string} id
  */
-function authorOf(part, id) {
+export function authorOf(part, id) {
   const proved = part.names.has(id) ? html` <span class="aside">${stored(id)}</span>` : nothing;
   return id ? html`by ${nameOf(part, id)}${proved}` : html`<span class="aside">(author not recorded)</span>`;
 }
@@ -59,7 +59,7 @@ export function authorInWords(author, name) {
 }
 
 /** @param {Uint8Array} value */
-function whole(value) {
+export function whole(value) {
   const fields = fieldsOf(value);
   return fields
     ? html`<dl class="values">
@@ -71,11 +71,12 @@ function whole(value) {
 /**
  * @param {Uint8Array | null} before
  * @param {Uint8Array} after
+ * @param {() => unknown} [otherwise] is shown if they have no fields to compare
  */
-export function difference(before, after) {
+export function difference(before, after, otherwise = () => whole(after)) {
   const changed = before && differences(before, after);
   if (!changed) {
-    return whole(after);
+    return otherwise();
   }
   const row = (/** @type {(typeof changed)[number]} */ { place, before: from, after: to }) => {
     return html`<div>
@@ -96,7 +97,7 @@ export function difference(before, after) {
  * @param {Part} part
  * @param {Revision} revision
  */
-function missingValue(part, { erasure }) {
+export function missingValue(part, { erasure }) {
   if (!erasure) {
     return html`<p class="aside">The value is withheld.${part.values ? " The file proves no erasure of it." : ""}</p>`;
   }
@@ -189,22 +190,22 @@ export function tableOf(label, head, rows, classOf = () => "") {
  *
  * @param {Story[]} stories at least one
  */
-export function unchangedOf(stories) {
+export function unchangedOf(stories, label = "Unchanged records") {
   const all = stories.map(({ revisions }) => fieldsOf(revisions[0].value));
   const found = [...new Set(all.flatMap((fields) => [...(fields?.keys() ?? [])]))];
   const names = all.every(Boolean) && found.length <= COLUMNS_MAX ? found : [];
-  const rows = stories.map(({ part, revisions: [{ key, value, header, author, sequence, expiresAt }] }, i) => [
+  const rows = stories.map(({ part, revisions: [{ key, value, header, author, sequence, expiresAt, erasure }] }, i) => [
     html`${keyOf(key)}${validUntil(expiresAt)}`,
     ...(names.length > 0
       ? names.map((name) => fieldValue(all[i]?.get(name) ?? ""))
-      : [value ? whole(value) : html`<i>withheld</i>`]),
+      : [value ? whole(value) : html`<i>${erasure ? "erased" : "withheld"}</i>`]),
     timeOf(header.timestamp).replace(" UTC", ""),
     nameOf(part, author),
     sequence,
   ]);
   const head = ["Key", ...(names.length > 0 ? names.map(stored) : ["Value"]), "Written (UTC)", "By", "Entry"];
   const numeric = names.map((name) => all.every((fields) => /^-?\d/.test(fields?.get(name) ?? "0")));
-  return tableOf("Unchanged records", head, rows, (i) => (numeric[i - 1] || i === head.length - 1 ? "number" : ""));
+  return tableOf(label, head, rows, (i) => (numeric[i - 1] || i === head.length - 1 ? "number" : ""));
 }
 
 /** @param {Story} story */

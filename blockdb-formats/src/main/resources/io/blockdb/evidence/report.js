@@ -2,6 +2,8 @@
 
 import { Refused, Unreadable } from "blockdb/verifier";
 import { html, nothing } from "lit-html";
+import { answerOf } from "./answer.js";
+import { questionInWords, SUBJECTS, serversWordIn } from "./question.js";
 import { isUnchanged, isWithheld, recordOf, storiesOf, unchangedOf } from "./records.js";
 import { summaryOf } from "./summary.js";
 import { counted, hexOf, keyOf, stored, textOf, timeOf } from "./values.js";
@@ -22,8 +24,10 @@ export { contents, keyOf, stored } from "./values.js";
  */
 
 /** @param {Evidence} evidence */
-export function titleOf({ table, key }) {
-  const name = ["Evidence", table, textOf(key) ?? hexOf(key)].filter(Boolean).join(" – ");
+export function titleOf({ table, key, question }) {
+  const name = ["Evidence", table, question ? SUBJECTS[question.kind] : (textOf(key) ?? hexOf(key))]
+    .filter(Boolean)
+    .join(" – ");
   return name.replace(/[\p{Cc}\p{Cf}]/gu, "").slice(0, 100);
 }
 
@@ -57,6 +61,14 @@ export function failureOf(problem, heading = "h1") {
   </article>`;
 }
 
+/** What follows the verdict on a selection. */
+const MEANINGS = {
+  proved: "A write is any new value or deletion in this table and period.",
+  counted: "That the table got no other write in this period is the signed word of the database.",
+  filtered: "Without filters, a file shows all writes of the period.",
+  unproved: "The server could have left records out.",
+};
+
 /** @type {(proved: boolean, lead: string, text: string) => unknown} */
 const point = (proved, lead, text) => html`<li class=${proved ? "yes" : "no"}><b>${lead}</b> ${text}</li>`;
 
@@ -64,7 +76,7 @@ const point = (proved, lead, text) => html`<li class=${proved ? "yes" : "no"}><b
  * @param {Evidence} evidence
  * @param {Check} check
  */
-function outcomeOf({ complete, values, oneKey, key, parts }, check) {
+function outcomeOf({ complete, values, oneKey, key, parts, selection }, check) {
   if (check === "changed") {
     return html`<section class="outcome invalid" role="alert">
       <h2>Not valid: the file was changed after it was made</h2>
@@ -80,22 +92,25 @@ function outcomeOf({ complete, values, oneKey, key, parts }, check) {
   const what = oneKey
     ? "entry of this record"
     : `record or entry ${key.length > 0 ? "with this prefix" : "in this table"}`;
-  return html`<section class="outcome ${check === "sealed" || (values && withheld > 0) || !(any || complete) ? "doubtful" : "valid"}" role="status">
+  const doubtful = check === "sealed" || (values && withheld > 0) || !(any || complete || selection);
+  return html`<section class="outcome ${doubtful ? "doubtful" : selection && !complete ? "partly" : "valid"}" role="status">
     <h2>${check === "itself" ? "This file has passed its own check" : `${complete && !but ? "Proved" : "Verified"}: The evidence is valid for your key`}${but}</h2>
     <ul>
       ${any ? point(true, "Genuine.", `Each entry below is in the signed ledger, with its ${values && !but ? "value, " : ""}time and author.`) : nothing}
       ${
-        complete
-          ? point(
-              true,
-              but ? "No entry is missing." : "Nothing is missing.",
-              `The proofs show that the ledger had no other ${what}.`,
-            )
-          : point(
-              false,
-              "Not proved: that nothing is missing.",
-              `This file has no such proof. The server’s signature over this file, its seal, shows that nobody has removed anything since, but the server could have left out some ${what}.`,
-            )
+        selection
+          ? point(complete, selection.sentence, MEANINGS[selection.word])
+          : complete
+            ? point(
+                true,
+                but ? "No entry is missing." : "Nothing is missing.",
+                `The proofs show that the ledger had no other ${what}.`,
+              )
+            : point(
+                false,
+                "Not proved: that nothing is missing.",
+                `This file has no such proof. The server’s signature over this file, its seal, shows that nobody has removed anything since, but the server could have left out some ${what}.`,
+              )
       }
       ${but && values ? point(false, "Values are withheld.", "The file proves no erasure of them, and its sums lack them. Ask for a new file.") : nothing}
       ${values ? nothing : point(false, "No values.", "The maker of this file may audit the table, but not read it.")}
@@ -146,12 +161,13 @@ function anchorsOf({ anchors, revisions }) {
 
 /** @param {Part} part */
 function ledgerOf(part) {
-  const { shard, shards, head, signed } = part;
+  const { shard, shards, head, signed, answer } = part;
   return html`<section class="ledger">
     ${shards > 1 ? html`<h3>Shard ${shard} of ${shards}</h3>` : nothing}
     ${factsOf([
       ["Ledger", html`<code>${head.origin}</code>`],
       ["State", `after block ${head.size - 1}`],
+      ["Blocks searched", answer && (answer.start < answer.end ? `${answer.start} to ${answer.end - 1}` : "none")],
       ["Root hash", html`<code>${head.text.split("\n")[2]}</code>`],
       ["Signed", signed > 1 && `by ${signed} of your signers`],
       ["Sealed with the key", html`<code>${part.sealedBy}</code>`],
@@ -162,8 +178,11 @@ function ledgerOf(part) {
 }
 
 /** @param {Evidence} evidence */
-function limitsOf({ parts }) {
+function limitsOf(evidence) {
+  const { parts, question } = evidence;
+  const late = question ? " A late part of a transaction counts where it was written." : "";
   return html`<ul class="limits">
+    ${serversWordIn(evidence).map((text) => html`<li>${text}</li>`)}
     <li>What happened after this file was made, or whether the values were true when they were written.</li>
     <li>The times, beyond the clock of the database.</li>
     <li>
@@ -176,8 +195,18 @@ function limitsOf({ parts }) {
       }
     </li>
     ${parts.some(({ names }) => names.size > 0) ? html`<li>The names of the authors. The ledger proves their ids; the names rest on the seal.</li>` : nothing}
-    ${parts.length > 1 ? html`<li>That the shards show the same moment.</li>` : nothing}
+    ${parts.length > 1 ? html`<li>That the shards show the same moment.${late}</li>` : nothing}
   </ul>`;
+}
+
+/** @type {(evidence: Evidence, stories: import("./records.js").Story[], caution: unknown) => unknown} */
+function historiesOf({ oneKey, complete }, stories, caution) {
+  const unchanged = oneKey ? [] : stories.filter(isUnchanged);
+  const changed = stories.filter((story) => oneKey || !isUnchanged(story));
+  return html`${stories.length === 0 ? html`<p class="aside">The file has no such record.</p>` : oneKey ? nothing : summaryOf(stories, complete)}
+    ${caution}
+    ${changed.length > 0 ? html`<h2>${oneKey ? "History" : "Histories of the changed records"}</h2>${changed.map(recordOf)}` : nothing}
+    ${unchanged.length > 0 ? html`<h2>Unchanged records</h2>${unchangedOf(unchanged)}` : nothing}`;
 }
 
 /**
@@ -185,15 +214,14 @@ function limitsOf({ parts }) {
  * @param {Check} check
  * @param {unknown} [doubt] replaces the verdict
  */
-export function reportOf(evidence, check, doubt) {
-  const { table, oneKey, key, parts } = evidence;
+export async function reportOf(evidence, check, doubt) {
+  const { table, oneKey, key, parts, question } = evidence;
   const stories = storiesOf(evidence);
   const revisions = parts.reduce((sum, part) => sum + part.revisions.length, 0);
-  const unchanged = oneKey ? [] : stories.filter(isUnchanged);
-  const changed = stories.filter((story) => oneKey || !isUnchanged(story));
+  const caution = check === "itself" ? cautionOf(evidence) : nothing;
   const whole = key.length === 0;
   const subject = whole
-    ? html`Table ${stored(table)}`
+    ? html`${question ? `${SUBJECTS[question.kind]} in table` : "Table"} ${stored(table)}`
     : html`${oneKey ? "Record" : "Records that begin with"} ${keyOf(key)}`;
   return html`<article class="report">
     <header>
@@ -201,16 +229,14 @@ export function reportOf(evidence, check, doubt) {
       ${check === "itself" ? html`<h1>${subject}</h1>` : html`<h2 class="subject">${subject}</h2>`}
       <p class="summary">
         ${whole ? nothing : html`<span>Table ${stored(table)}</span>`}
-        ${oneKey ? nothing : html`<span>${counted(stories.length, "record")}</span>`}
-        <span>${counted(revisions, "entry", "entries")}</span>
+        ${oneKey || question ? nothing : html`<span>${counted(stories.length, "record")}</span>`}
+        ${question ? nothing : html`<span>${counted(revisions, "entry", "entries")}</span>`}
         <span>Made ${timeOf(evidence.made)}</span>
       </p>
     </header>
+    ${question ? html`<section class="ledger"><h2>The question</h2>${factsOf(questionInWords(evidence, question))}</section>` : nothing}
     ${doubt ?? outcomeOf(evidence, check)}
-    ${stories.length === 0 ? html`<p class="aside">The file has no such record.</p>` : oneKey ? nothing : summaryOf(stories, evidence.complete)}
-    ${check === "itself" ? cautionOf(evidence) : nothing}
-    ${changed.length > 0 ? html`<h2>${oneKey ? "History" : "Histories of the changed records"}</h2>${changed.map(recordOf)}` : nothing}
-    ${unchanged.length > 0 ? html`<h2>Unchanged records</h2>${unchangedOf(unchanged)}` : nothing}
+    ${question ? [caution, await answerOf(evidence, question, stories)] : historiesOf(evidence, stories, caution)}
     <h2>${parts.length > 1 ? "Ledgers" : "Ledger"} and anchors</h2>
     ${parts.map(ledgerOf)}
     <h2>What this file does not prove</h2>

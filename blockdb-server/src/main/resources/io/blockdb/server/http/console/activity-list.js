@@ -1,6 +1,7 @@
 // Loads the entries of all tables, the newest first. The server chooses them, and a receipt proves each one.
 
 import { fetchAllChanges, fetchChanges } from "./change-export.js";
+import { RefusedError } from "./client/index.js";
 import { Check, Mismatch, worstOf } from "./marks.js";
 import { proveListed } from "./proofs.js";
 import { Gaps } from "./search.js";
@@ -12,6 +13,8 @@ import { Gaps } from "./search.js";
  */
 
 const SHOWN_AT_ONCE = 25;
+const WITHOUT_RULES =
+  "Changes of rights and rules were not searched, because a member cannot list them now. It may need an upgrade.";
 
 /** @param {import("./proofs.js").Checked} checked */
 const shownOf = ({ revision: { value = null, withheld, expiresAt } }) => ({
@@ -50,6 +53,10 @@ export async function activityRow(page, change, showsValue) {
     if (!own && !worst.problem) {
       return { state: "unchecked", label: "The server’s word", problem: "The server does not prove this erasure." };
     }
+    if (change.description && !worst.problem) {
+      const open = ["The sentence about this entry. The server has worded it."];
+      return { ...worst, state: "partly", label: "Author and time verified", open };
+    }
     return { ...worst, open: [...(worst.open ?? []), "Which entry of the record came just before this one."] };
   });
   const { author, authorName, timestamp = 0 } = own?.revision ?? event;
@@ -65,6 +72,9 @@ export class ActivityList {
   examined = 0;
   remaining = 0;
   gaps = new Gaps();
+  /** @type {import("./change-search.js").Notes} */
+  notes = { searched: "", warnings: [] };
+  #withoutRules = false;
   #page;
   #question;
   #wanted;
@@ -84,14 +94,33 @@ export class ActivityList {
     return this.more && this.rows.length < this.#wanted;
   }
 
+  /** @param {number} pageSize While a cluster is upgraded, its older members can search only the records. */
+  async #fetch(pageSize) {
+    const ask = () => fetchChanges(this.#page, "activity", { ...this.#question, pageSize });
+    return ask().catch((error) => {
+      const { scope, cursor } = this.#question;
+      if (scope !== "all" || cursor || !(error instanceof RefusedError && error.status === 503)) {
+        throw error;
+      }
+      this.#question.scope = undefined;
+      this.#withoutRules = true;
+      return ask();
+    });
+  }
+
   /** Asks the server once. It answers after a bounded amount of work, perhaps without a row. */
   async advance() {
     const page = this.#page;
     this.#wanted += this.isShort ? 0 : SHOWN_AT_ONCE;
     page.lengths.set("activity", this.#wanted);
     const pageSize = Math.min(this.#wanted - this.rows.length, 1000);
-    const { changes, answer, cursor } = await fetchChanges(page, "activity", { ...this.#question, pageSize });
-    this.rows.push(...(await Promise.all(changes.map((one) => activityRow(page, one, page.user.reads(one.table))))));
+    const { changes, answer, notes, cursor } = await this.#fetch(pageSize);
+    this.notes = { ...notes, warnings: [...notes.warnings, ...(this.#withoutRules ? [WITHOUT_RULES] : [])] };
+    this.rows.push(
+      ...(await Promise.all(
+        changes.map((one) => activityRow(page, one, !one.description && page.user.reads(one.table))),
+      )),
+    );
     this.#question = { ...this.#question, cursor };
     this.more = cursor !== undefined;
     this.examined += answer.count("examined");

@@ -2,12 +2,13 @@
 
 import { ActivityList } from "./activity-list.js";
 import { changeTotals, csvButton } from "./change-export.js";
-import { changeSearch, questionOf } from "./change-search.js";
-import { periodEvidenceButton } from "./evidence.js";
+import { changeSearch, emptyView, kindIn, questionOf, warningsView } from "./change-search.js";
+import { evidenceButton, evidenceOfTablesButton } from "./evidence.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { recordAddress } from "./page.js";
-import { heading, notice, selectField, stored } from "./parts.js";
-import { tablesOf } from "./revisions.js";
+import { heading, notice, selectField, stored, time } from "./parts.js";
+import { queryOf, searchOf } from "./query.js";
+import { byAuthor, tablesOf } from "./revisions.js";
 import { sampleOf, searchField } from "./search.js";
 import { stepView } from "./steps.js";
 import { counted, digits, explained } from "./text.js";
@@ -24,6 +25,12 @@ const rowView = ({ user }, { change, step, check }) => html`<li>
     <div><h3><a href=${recordAddress(change)}>${stored(change.key, 200)}</a></h3><p class="soft">in ${stored(change.table)}</p></div>
   </div>
   <ol>${stepView(step, user.reads(change.table))}</ol>
+</li>`;
+
+/** @param {import("./activity-list.js").ActivityRow} row */
+const ruleView = ({ change, step, check }) => html`<li class="rule">
+  <div class="row">${check.sign()}<p class="soft">Rights and rules</p></div>
+  <ol><li><p>${byAuthor(step)} ${time(step.timestamp)}</p><p>${stored(change.description ?? "", 2000)}</p></li></ol>
 </li>`;
 
 /**
@@ -59,11 +66,32 @@ function keepSearching(page, list) {
   </p>`;
 }
 
+/** @param {URLSearchParams} params */
+function activityQuestion(params) {
+  const question = questionOf(params);
+  const kinds = question.kinds?.filter((kind, _, all) => kind !== "expired" || all.length === 1);
+  const [reference, keyContains] = ["reference", "part"].map((name) => params.get(name)?.trim() || undefined);
+  return { ...question, kinds, reference, keyContains };
+}
+
+/** @type {(page: Page, list: ActivityList, names: string[]) => unknown} Changes of rights and rules have no evidence file. */
+function evidenceOf(page, list, names) {
+  const { table, ...asked } = activityQuestion(page.params);
+  const question = { ...asked, question: /** @type {const} */ ("log"), sum: searchOf(queryOf(page.params)).sum };
+  if (kindIn(page.params) === "rules" || names.length === 0) {
+    return undefined;
+  }
+  const listed = list.rows.flatMap(({ change }) => (change.description ? [] : change.table));
+  return table
+    ? html`${evidenceButton(page, { ...question, table })}<span class="quiet">of the records in this list</span>`
+    : evidenceOfTablesButton(page, question, [...new Set([...listed, ...names])]);
+}
+
 /** @param {Page} page */
 async function openList(page) {
-  const question = questionOf(page.params);
-  const kinds = question.kinds?.filter((kind, _, all) => kind !== "expired" || all.length === 1);
-  const list = new ActivityList(page, { ...question, kinds });
+  const kind = kindIn(page.params);
+  const scope = kind === "rules" ? "admin" : kind === "" && page.user.audits ? "all" : undefined;
+  const list = new ActivityList(page, { ...activityQuestion(page.params), scope });
   await list.advance();
   return list;
 }
@@ -77,9 +105,16 @@ export async function open(page) {
   const sampled = (table ? [table] : names).filter((name) => user.reads(name)).slice(0, TABLES_SAMPLED);
   const samples = await Promise.all(sampled.map((name) => sampleOf(page, name, "")));
   const shown =
-    typeof list === "string" ? [] : list.rows.flatMap(({ step }) => [step.entry ?? {}, step.replaced ?? {}]);
+    typeof list === "string"
+      ? []
+      : list.rows.flatMap(({ change, step }) => (change.description ? [] : [step.entry ?? {}, step.replaced ?? {}]));
   const options = [...new Set(["", ...names, table])].map((name) => [name, name || "all tables"]);
-  const fields = [searchField("By the user", "author", author), selectField("Table", "table", options, table)];
+  const fields = [
+    searchField("By the user", "author", author),
+    selectField("Table", "table", options, table),
+    searchField("Reference", "reference", params.get("reference") ?? ""),
+    searchField("Key contains", "part", params.get("part") ?? ""),
+  ];
   const search = changeSearch(page, "activity", fields, [...shown, ...samples.flat()]);
   const below = "Who did what, in all tables that you may see. The newest comes first.";
   if (typeof list === "string") {
@@ -90,8 +125,8 @@ export async function open(page) {
   const unread = (table ? [table] : names).filter((name) => !user.reads(name)).join(", ");
   const rights = html`Your role does not include the values of ${stored(unread)}. No filter of fields finds them, and no sum has them.`;
   const hint = author ? "A name must match exactly, also in upper and lower case." : "";
-  return () => html`${heading("Activity", { below, actions: list.rows.length > 0 && periodEvidenceButton(page, list.all) })}
-    ${search()}${unread ? notice("info", rights) : nothing}${list.gaps.view("value")}${totals()}
+  return () => html`${heading("Activity", { below, actions: evidenceOf(page, list, names) })}
+    ${search()}${unread ? notice("info", rights) : nothing}${warningsView(list.notes)}${list.gaps.view("value")}${totals()}
     <section class="card" aria-labelledby="count">
       <div class="title">
         <div>
@@ -100,7 +135,7 @@ export async function open(page) {
         </div>
         ${list.rows.length > 0 ? csvButton(page, list.all, "activity") : nothing}
       </div>
-      ${list.rows.length > 0 ? html`<ul class="changes">${list.rows.map((row) => rowView(page, row))}</ul>` : nothing}
-      ${list.more ? progress() : list.rows.length === 0 ? html`<p class="empty">The server has found no such entry.</p>` : nothing}
+      ${list.rows.length > 0 ? html`<ul class="changes">${list.rows.map((row) => (row.change.description ? ruleView(row) : rowView(page, row)))}</ul>` : nothing}
+      ${list.more ? progress() : list.rows.length === 0 ? emptyView(params, list.notes) : nothing}
     </section>`;
 }

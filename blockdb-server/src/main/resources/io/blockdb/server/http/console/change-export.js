@@ -1,10 +1,10 @@
 // What an auditor takes away from a list of changes: the sums before and after, and CSV.
 
+import { sumChanges } from "./client/change-sums.js";
 import { Fields, toBase64 } from "./client/codec.js";
-import { flat, readChange } from "./client/diff.js";
+import { readChange } from "./client/diff.js";
+import { flat } from "./client/differences.js";
 import { formatTime } from "./client/find/times.js";
-import { formatDecimal, parseDecimal, plus } from "./client/find/values.js";
-import { search } from "./client/index.js";
 import { reportGaps } from "./client/reads.js";
 import { parseAuthor } from "./client/verifier/author.js";
 import { base64 } from "./client/verifier/bytes.js";
@@ -18,9 +18,10 @@ import { SEARCH_TIMEOUT } from "./server.js";
 import { counted, digits, explained, grouped, textOf } from "./text.js";
 
 /**
- * @typedef {import("./client/index.js").RecordChange & {table: string, ledger?: string, sequence?: number, reason?: string}} Change
- *   only an entry of the activity has a `sequence`
+ * @typedef {import("./client/index.js").RecordChange & {table: string, ledger?: string, sequence?: number, reason?: string,
+ *   description?: string}} Change only an entry of the activity has a `sequence`, and only one of rights or rules a `description`
  * @typedef {Partial<ReturnType<typeof import("./change-search.js").questionOf>>
+ *   & Pick<import("./client/index.js").ActivityOptions, "reference" | "keyContains" | "scope">
  *   & {cursor?: string, keysOnly?: boolean, pageSize?: number, onGaps?: import("./search.js").Gaps["note"]}} Question
  * @typedef {import("./page.js").Page} Page
  */
@@ -39,23 +40,33 @@ const EXCEL_CELL_MAX = 32_767;
 export async function fetchChanges(
   { db, signal },
   route,
-  { prefix, onGaps, kinds, keysOnly, pageSize = 1000, ...others },
+  { prefix, onGaps, kinds, keysOnly, changedField, keyContains, pageSize = 1000, ...others },
 ) {
   const asked = { ...others, kind: kinds?.join(), keys_only: keysOnly, limit: pageSize, encoding: "base64" };
-  const query = { ...asked, prefix: prefix && new TextEncoder().encode(prefix) };
+  const query = {
+    ...asked,
+    changed_field: changedField,
+    key_contains: keyContains,
+    prefix: prefix && new TextEncoder().encode(prefix),
+  };
   const answer = new Fields(await db.request(route, { query, signal, timeout: SEARCH_TIMEOUT }));
   reportGaps(answer, { onGaps });
   const changes = answer.list(route === "diff" ? "changes" : "entries").map((row) => {
-    const table = others.table ?? row.text("table");
+    const table = route === "diff" ? String(others.table) : row.text("table");
+    const description = table.startsWith("_") ? row.textIfAny("description") : undefined;
     const [sequence, reason] = [row.countIfAny("sequence_number"), row.textIfAny("reason")];
-    const change = { ...readChange(row, table), table, sequence, reason, ledger: row.text("ledger_id") };
+    const change = { ...readChange(row, table), table, sequence, reason, description, ledger: row.text("ledger_id") };
     for (const side of SIDES.filter((one) => row.has(one))) {
       const state = change[side]?.value ? "present" : row.object(side).has("erasure_sequence") ? "erased" : "withheld";
       Object.assign(change[side] ?? {}, { state });
     }
     return change;
   });
-  return { changes, answer, cursor: answer.textIfAny("cursor") };
+  const notes = {
+    searched: answer.textIfAny("searched") ?? "",
+    warnings: answer.has("warnings") ? answer.texts("warnings") : [],
+  };
+  return { changes, answer, notes, cursor: answer.textIfAny("cursor") };
 }
 
 /**
@@ -99,6 +110,7 @@ export async function fetchAllChanges(page, route, question, begun) {
  */
 function linesOf(changes) {
   const ofEntries = changes[0]?.sequence !== undefined;
+  const described = changes.some(({ description }) => description);
   const objects = changes.map((change) => SIDES.map((side) => flat(change[side]?.value ?? new Uint8Array())));
   const fields = [...new Set(objects.flat().flatMap((object) => [...(object?.keys() ?? [])]))].sort();
   if (fields.length > FIELDS_MAX) {
@@ -116,13 +128,16 @@ function linesOf(changes) {
     const absent = ofEntries && change.kind === "erased" ? "" : "absent";
     return [
       ...(ofEntries ? place.map((one) => String(one ?? "")) : []),
+      ...(described ? [change.description ?? ""] : []),
       ...[key, change.kind, formatTime(BigInt(timestamp)), authorName ?? principal, onBehalfOf],
       ...[reference, String(change.eventCount), ...SIDES.map((side) => change[side]?.state ?? absent)],
       ...fields.flatMap((field) => objects[i].map((object) => cell(object?.get(field)))),
       ...[...wholes, isText ? "text" : "base64"],
     ];
   });
-  const leading = ofEntries ? "table ledger_id sequence_number before_sequence reason " : "";
+  const leading = ofEntries
+    ? `table ledger_id sequence_number before_sequence reason ${described ? "description " : ""}`
+    : "";
   const first = `${leading}key kind time author end_user reference event_count before_state after_state`.split(" ");
   return [
     [...first, ...fields.flatMap((field) => SIDES.map((side) => `${side}(${field})`)), ...SIDES, "encoding"],
@@ -150,30 +165,15 @@ export function csvButton(page, all, name, label = "Download CSV") {
 
 /** @type {(changes: Change[], field: string) => Promise<unknown>} The sums of one table. */
 async function sumsView(changes, field) {
-  // A value that fills no column of the CSV is in no sum, such as one that has a field twice.
-  const usable = (/** @type {Uint8Array | null} */ value) => (value && flat(value) ? value : null);
-  const sides = SIDES.map((side) =>
-    changes.flatMap((one) => (one[side] ? { key: one.key, value: usable(one[side].value) } : [])),
-  );
-  const results = await Promise.all(
-    [...sides, sides.flat()].map((values) => search(values, { sum: `${field}:number` })),
-  );
-  const [before, after] = results.map(
-    ({ groups }) => parseDecimal(String(Object.values(groups[0].values)[0])) ?? { units: 0n, scale: 0 },
-  );
-  const figures = { Before: before, After: after, Difference: plus(after, { ...before, units: -before.units }) };
+  const { sums, gaps, currencies } = await sumChanges(changes, `${field}:number`);
   const repeats = new Set(changes.map(({ key }) => toBase64(key))).size < changes.length;
-  const { gaps, groups } = results[2];
-  const currencies = Object.values(groups[0].mixedCurrencies ?? {})
-    .flat()
-    .join(", ");
   return html`<h3>${stored(changes[0].table)} <span class="soft">· ${counted(changes.length, "row")}</span></h3>
     <dl class="figures">
-      ${Object.entries(figures).map(([name, sum]) => html`<div><dt>${name}</dt><dd>${grouped(formatDecimal(sum))}</dd></div>`)}
+      ${["Before", "After", "Difference"].map((name, i) => html`<div><dt>${name}</dt><dd>${grouped(sums[0].figures[i])}</dd></div>`)}
     </dl>
     ${repeats ? html`<p class="soft">A record with several rows counts once for each, before and after.</p>` : nothing}
     ${gaps.map((gap) => notice("warn", `These sums leave out ${counted(gap.missing + gap.unreadable, "value")} without a readable number in this field.`))}
-    ${currencies ? notice("warn", html`These sums mix the currencies ${stored(currencies)}. Add a filter for one of them.`) : nothing}`;
+    ${currencies.length > 0 ? notice("warn", html`These sums mix the currencies ${stored(currencies.join(", "))}. Add a filter for one of them.`) : nothing}`;
 }
 
 /**
@@ -195,7 +195,7 @@ export function changeTotals(
   /** @type {unknown[] | undefined} */
   let sums;
   const addUp = (/** @type {Change[]} */ changes) =>
-    [...new Set(changes.map(({ table }) => table))].sort().map((name) =>
+    [...new Set(changes.flatMap(({ table, description }) => (description ? [] : table)))].sort().map((name) =>
       sumsView(
         changes.filter(({ table }) => table === name),
         field,

@@ -1,6 +1,6 @@
 // Loads the changes of a table between two moments, portion by portion, with their marks.
 
-import { fetchAllChanges } from "./change-export.js";
+import { fetchAllChanges, fetchChanges } from "./change-export.js";
 import { toBase64 } from "./client/codec.js";
 import { Verdict } from "./client/index.js";
 import { parseAuthor } from "./client/verifier/author.js";
@@ -44,6 +44,8 @@ export class ChangeList {
   check;
   /** @type {string | undefined} The name of the author that the question names, as well proved as the rows. */
   authorName;
+  /** @type {import("./change-search.js").Notes} */
+  notes = { searched: "", warnings: [] };
   #page;
   #source;
   #pager;
@@ -83,6 +85,14 @@ export class ChangeList {
       list.authorName = await list.#nameOf(question.author ?? "");
       return list;
     });
+  }
+
+  /** A verified diff passes on no words of the server. They matter only for an empty list, and for the name of an author. */
+  async withNotes() {
+    if (this.rows.length === 0 || this.question.author) {
+      this.notes = (await fetchChanges(this.#page, "diff", { ...this.question, onGaps: undefined, pageSize: 1 })).notes;
+    }
+    return this;
   }
 
   /** All changes of the list. They are the server's word, unless all are on the screen. */

@@ -4,7 +4,7 @@ import { columnsOf } from "./fields.js";
 import { keyed } from "./lit/directives/keyed.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";
-import { selectField, submitted } from "./parts.js";
+import { notice, selectField, stored, submitted } from "./parts.js";
 import { paramsOf, queryOf, searchOf } from "./query.js";
 import { SEARCH_BUTTON, searchField, searchView } from "./search.js";
 import { momentInWords } from "./text.js";
@@ -13,10 +13,13 @@ import { inputOf, localTime, momentOf, presets, unlessPresent } from "./zone.js"
 /** @typedef {import("./page.js").Page} Page */
 
 const FIELDS_OFFERED = 500;
+const NOTE_LENGTH_MAX = 2000;
 
 /** @type {Map<string, {words: string, kinds?: import("./client/index.js").ChangeKind[]}>} */
 const KINDS = new Map([
   ["", { words: "everything" }],
+  ["records", { words: "only records" }],
+  ["rules", { words: "rights and rules" }],
   ["added", { words: "new records", kinds: ["added"] }],
   ["edited", { words: "all but new records", kinds: ["changed", "deleted", "expired", "erased"] }],
   ["changed", { words: "corrections", kinds: ["changed"] }],
@@ -26,7 +29,7 @@ const KINDS = new Map([
 ]);
 
 /** @param {URLSearchParams} params */
-const kindIn = (params) => (params.get("kind") ?? "").replace(/^all$/, "");
+export const kindIn = (params) => (params.get("kind") ?? "").replace(/^all$/, "");
 
 /**
  * What an address asks for, as options of the client's diff.
@@ -44,6 +47,7 @@ export function questionOf(params) {
   return {
     ...{ table, prefix, from, to: unlessPresent(to ?? ""), kinds: shown.kinds },
     author: endUser ? `${author ?? ""}/${endUser}` : author,
+    changedField: params.get("changed") || undefined,
     where: searchOf(queryOf(params)).where,
   };
 }
@@ -58,6 +62,9 @@ function formInWords(params) {
     to: (moment) => `until ${momentInWords(moment)}`,
     author: (author) => `by ${author}`,
     for: (user) => `on behalf of ${user}`,
+    reference: (reference) => `reference ${reference}`,
+    part: (part) => `key contains “${part}”`,
+    changed: (field) => `${field} has changed`,
     prefix: (prefix) => `key begins with “${prefix}”`,
   };
   return Object.entries(words).flatMap(([name, said]) => (params.get(name) ? said(String(params.get(name))) : []));
@@ -119,18 +126,41 @@ export function changeSearch(page, path, fields, records) {
     }
     page.go(address(path, next));
   };
-  const kinds = [...KINDS].flatMap(([name, { words }]) =>
-    path === "activity" && name === "expired" ? [] : [[name, words]],
-  );
+  const absent = [
+    path === "activity" ? "expired" : [],
+    path === "activity" && user.audits ? [] : ["records", "rules"],
+  ].flat();
+  const kinds = [...KINDS].flatMap(([name, { words }]) => (absent.includes(name) ? [] : [[name, words]]));
+  const columns = columnsOf(records).slice(0, FIELDS_OFFERED);
+  const changed = html`<label>Changed field
+      <input name="changed" type="search" list="known-fields" .value=${params.get("changed") ?? ""} autocapitalize="none" spellcheck="false" />
+    </label>
+    <datalist id="known-fields">${columns.map(({ field }) => html`<option value=${field}></option>`)}</datalist>`;
   const form = html`<form name="period" class="fields period" role="search" autocomplete="off" @submit=${submitted(() => go({}))}>
     ${periodFields(params)}
     ${selectField("Show", "kind", kinds, kindIn(params))} ${fields}
+    ${user.reads(table) || params.has("changed") ? changed : nothing}
     ${user.reads(table) || query.text ? searchField("Any field contains", "text", query.text) : nothing}
     ${SEARCH_BUTTON}
   </form>`;
   // With a key, Back also brings the earlier input back.
-  return searchView(page, query, columnsOf(records).slice(0, FIELDS_OFFERED), go, {
+  return searchView(page, query, columns, go, {
     form: keyed(page, form),
     asked: formInWords(params),
   });
+}
+
+/** @typedef {{searched: string, warnings: string[]}} Notes what the server has searched, and what it could not */
+
+/** @param {Notes} notes */
+export const warningsView = ({ warnings }) =>
+  warnings.map((warning) => notice("warn", stored(warning, NOTE_LENGTH_MAX)));
+
+/** @type {(params: URLSearchParams, notes: Notes) => unknown} Nobody must take an empty list for more than it is. */
+export function emptyView(params, { searched, warnings }) {
+  const [from, to] = ["from", "to"].map((name) => params.get(name) && momentInWords(String(params.get(name))));
+  return html`<div class="empty">
+    <p><strong>${warnings.length > 0 ? "Nothing was found, but not everything could be searched." : "Nothing was found."}</strong></p>
+    <p>${stored(searched, NOTE_LENGTH_MAX)} The period runs from ${from || "the beginning"} until ${to || "now"}.</p>
+  </div>`;
 }

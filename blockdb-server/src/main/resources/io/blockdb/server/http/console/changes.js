@@ -2,11 +2,11 @@
 
 import { changeTotals, csvButton } from "./change-export.js";
 import { ChangeList } from "./change-list.js";
-import { changeSearch, questionOf } from "./change-search.js";
-import { periodEvidenceButton } from "./evidence.js";
+import { changeSearch, emptyView, questionOf, warningsView } from "./change-search.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address, recordAddress } from "./page.js";
 import { action, notice, selectField, stored } from "./parts.js";
+import { queryOf, searchOf } from "./query.js";
 import { byAuthor, holdsOf, principalsOf, tableNamed } from "./revisions.js";
 import { Gaps, sampleOf, searchField } from "./search.js";
 import { stepView } from "./steps.js";
@@ -54,7 +54,7 @@ export async function open(page) {
   const complete = provable && params.has("complete");
   const gaps = new Gaps();
   const load = async () =>
-    ChangeList.open(page, { ...questionOf(params), table: name, onGaps: gaps.note }, { complete });
+    (await ChangeList.open(page, { ...questionOf(params), table: name, onGaps: gaps.note }, { complete })).withNotes();
   const [list, sample] = await Promise.all([
     load().catch(explained),
     user.reads(name) ? sampleOf(page, name, prefix) : [],
@@ -70,10 +70,10 @@ export async function open(page) {
     ],
     [...steps.flatMap(({ entry = {}, replaced = {} }) => [entry, replaced]), ...sample],
   );
-  const top = (/** @type {unknown} */ evidence) =>
-    html`${tableHeading(page, table, holds, "Changes", prefix, evidence)}${search()}`;
+  const top = (/** @type {import("./evidence.js").Selection | null} */ question) =>
+    html`${tableHeading(page, table, holds, "Changes", prefix, question)}${search()}`;
   if (typeof list === "string") {
-    return () => html`${top(nothing)}${notice("bad", list)}`;
+    return () => html`${top(null)}${notice("bad", list)}`;
   }
   const addUp = () => changeTotals(page, list.all, list.more ? undefined : list.check);
   let totals = addUp();
@@ -101,7 +101,8 @@ export async function open(page) {
   const who = byAuthor({ author, authorName: list.authorName });
   const whom = endUser ? html` on behalf of ${stored(endUser)}` : nothing;
   const by = author || endUser ? html` with such a change ${who}${whom}` : nothing;
-  return () => html`${top(list.rows.length > 0 ? periodEvidenceButton(page, list.all) : undefined)}${gaps.view("value")}${totals()}
+  const { sum } = searchOf(queryOf(params));
+  return () => html`${top({ question: "diff", ...questionOf(params), table: name, sum })}${warningsView(list.notes)}${gaps.view("value")}${totals()}
     <section class="card" aria-labelledby="count">
       <div class="title">
         <div class="row"><h2 id="count" aria-live="polite">${lengthOf(list, "record", total)}${by}</h2>${list.check?.mark()}</div>
@@ -113,7 +114,7 @@ export async function open(page) {
       ${
         list.rows.length > 0
           ? html`<ul class="changes">${list.rows.map((row) => rowView(name, row, user.reads(name)))}</ul>`
-          : html`<p class="empty">No such change was found in this period.</p>`
+          : emptyView(params, list.notes)
       }
       ${list.more ? html`<p>${action(page, "Show more", showMore)}</p>` : nothing}
     </section>`;

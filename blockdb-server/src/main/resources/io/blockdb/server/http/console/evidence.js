@@ -1,23 +1,27 @@
 // Saves evidence files.
 
-import { toBase64 } from "./client/codec.js";
-import { startsWith } from "./client/reads.js";
+import { evidenceRequest } from "./client/evidence.js";
+import { OutcomeUnknownError } from "./client/index.js";
 import { html } from "./lit/lit-html.js";
-import { action, download, notice, stored } from "./parts.js";
+import { action, download, selectField, stored, submitted } from "./parts.js";
 import { SEARCH_TIMEOUT } from "./server.js";
-import { counted, textOf } from "./text.js";
+import { counted } from "./text.js";
 
 /**
  * @typedef {import("./page.js").Page} Page
- * @typedef {{table: string, key?: Uint8Array, prefix?: string}} Selection
+ * @typedef {Omit<import("./client/index.js").EvidenceOptions, "key" | "prefix">
+ *   & {table: string, key?: Uint8Array, prefix?: string}} Selection
  */
+
+const PAGES = { diff: "changes", log: "activity", find: "records" };
 
 /**
  * @param {Selection} selection
  * @param {string} file
  */
-function save({ table, key, prefix = "" }, file) {
-  const words = `evidence ${table} ${key ? new TextDecoder().decode(key) : prefix}`.match(/[\p{L}\p{N}]+/gu) ?? [];
+function save({ table, key, prefix = "", question }, file) {
+  const subject = question ? PAGES[question] : key ? new TextDecoder().decode(key) : prefix;
+  const words = `evidence ${table} ${subject}`.match(/[\p{L}\p{N}]+/gu) ?? [];
   download(words.join("-").slice(0, 80) + ".html", [file]);
 }
 
@@ -37,14 +41,16 @@ function choice(page, selection, label, make) {
  * @param {Selection} selection
  */
 function offerUnchecked(page, selection) {
-  const { table, key, prefix = "" } = selection;
-  const chosen = { table, encoding: "base64", ...(key ? { key } : { prefix: new TextEncoder().encode(prefix) }) };
+  const { key, prefix, question } = selection;
   const file = (/** @type {boolean} */ complete) => () =>
-    page.db.requestText("evidence", {
-      query: { ...chosen, without_completeness: !complete },
-      timeout: SEARCH_TIMEOUT,
-      signal: page.signal,
-    });
+    page.db
+      .requestText("evidence", {
+        ...evidenceRequest({ ...selection, withoutCompleteness: !complete }).request,
+        timeout: SEARCH_TIMEOUT,
+        signal: page.signal,
+      })
+      // The client takes each POST for a write, but this one has no outcome to worry about.
+      .catch((error) => Promise.reject(error instanceof OutcomeUnknownError ? error.cause : error));
   page.dialog(
     "This page cannot check the file",
     html`<p>
@@ -52,7 +58,7 @@ function offerUnchecked(page, selection) {
         to <code>blockdb-cli check</code> with the owner’s key.
       </p>
       ${
-        key || prefix
+        key || prefix || question
           ? html`<p>In a proved table, the proof that nothing is missing can show the keys of other records.</p>
               <p class="row">
                 ${choice(page, selection, "Save with the proof", file(true))}
@@ -80,7 +86,7 @@ async function offer(page, selection) {
   page.dialog(
     "This file names other records",
     html`<p>
-        Its proof that nothing is missing shows ${counted(revealedKeys.length, "key")} of other records, wholly or in part.
+        ${selection.question ? "Its proof that no value is outdated" : "Its proof that nothing is missing"} shows ${counted(revealedKeys.length, "key")} of other records, wholly or in part.
         Whoever gets the file can read these keys. It has none of their values.
       </p>
       <ul class="revealed">
@@ -109,50 +115,28 @@ export function evidenceButton(page, selection) {
       });
 }
 
-/** @type {(table: string, keys: Uint8Array[]) => Selection} The narrowest one with all these keys, which differ. */
-function selectionOf(table, [first, ...others]) {
-  let shared = first;
-  for (const key of others) {
-    while (!startsWith(key, shared) || textOf(shared) === undefined) {
-      shared = shared.subarray(0, -1);
-    }
-  }
-  return others.length === 0 ? { table, key: first } : { table, prefix: textOf(shared) };
-}
-
 /**
- * The button that saves evidence for a list of changes. It first says what else each file has.
+ * The button that saves evidence of a question about several tables. Each table has a file of its own.
  *
  * @param {Page} page
- * @param {() => Promise<{table: string, key: Uint8Array}[]>} all
+ * @param {Omit<Selection, "table">} question
+ * @param {string[]} tables
  */
-export function periodEvidenceButton(page, all) {
-  /** @type {(table: string, keys: Uint8Array[]) => unknown} */
-  const fileView = (table, keys) => {
-    const selection = selectionOf(table, keys);
-    const { key, prefix } = selection;
-    const records = prefix ? html`every record whose key begins with “${stored(prefix)}”` : "every record of the table";
-    const scope = key ? html`the record ${stored(key)}` : records;
-    const chosen = () => {
-      page.closeDialog();
-      page.act("Save evidence", () => (isSecureContext ? offer : offerUnchecked)(page, selection));
-    };
-    return html`<p>The list has ${counted(keys.length, "record")} of ${stored(table)}. The file has <strong>${scope}</strong>.</p>
-      <p><button type="button" @click=${chosen}>Save the file of ${table}</button></p>`;
-  };
-  const explain = async () => {
-    /** @type {Map<string, Map<string, Uint8Array>>} */
-    const tables = new Map();
-    for (const { table, key } of await all()) {
-      tables.set(table, (tables.get(table) ?? new Map()).set(toBase64(key), key));
-    }
-    page.dialog("The evidence covers more than this list", [
-      notice(
-        "warn",
-        "A file has whole histories, also outside your period and your filters. Whoever gets it can read all that.",
-      ),
-      [...tables].map(([table, keys]) => fileView(table, [...keys.values()])),
-    ]);
-  };
-  return action(page, "Save evidence", explain, { sign: "save", primary: true });
+export function evidenceOfTablesButton(page, question, tables) {
+  const chosen = submitted((field) => {
+    page.closeDialog();
+    page.act("Save evidence", () =>
+      (isSecureContext ? offer : offerUnchecked)(page, { ...question, table: field("table") }),
+    );
+  });
+  const form = html`<form class="stack" @submit=${chosen}>
+    <p>A file answers your question for the records of one table, also if none was found. It has no changes of rights and rules.</p>
+    ${selectField(
+      "Evidence of the table",
+      "table",
+      tables.map((name) => [name]),
+    )}
+    <p><button class="send">Save the file</button></p>
+  </form>`;
+  return action(page, "Save evidence", () => page.dialog("Save evidence", form), { sign: "save", primary: true });
 }

@@ -15,15 +15,17 @@ const WITHOUT_VALUES =
  * @param {import("./revisions.js").Hold[]} holds
  * @param {"Records" | "Changes"} current
  * @param {string} [prefix]
- * @param {unknown} [evidence] replaces the button that saves evidence of all these keys
+ * @param {import("./evidence.js").Selection | null} [question] of the list, for its evidence; null if the list has failed.
+ *   Default: evidence of the histories of all these keys
  */
-export function tableHeading(page, table, holds, current, prefix, evidence) {
+export function tableHeading(page, table, holds, current, prefix, question) {
   const { name } = table;
   const readable = page.user.reads(name);
   const selection = { table: name, prefix: prefix || undefined };
-  const button = readable || table.proved ? evidenceButton(page, selection) : undefined;
+  const button =
+    question !== null && (question || readable || table.proved) && evidenceButton(page, question ?? selection);
   const scope = prefix ? html`all keys that begin with “${stored(prefix, 30)}”` : "the whole table";
-  const actions = button && (evidence ?? html`${button}<span class="quiet">of ${scope}</span>`);
+  const actions = button && html`${button}<span class="quiet">of ${question ? "this list" : scope}</span>`;
   return html`${heading(stored(name), { above: [["Tables", address("tables")]], below: rulesOf(table, holds), actions })}
     ${name.startsWith("_") ? nothing : tabs(current, { Records: address("table", selection), Changes: address("changes", selection) })}
     ${readable ? nothing : notice("info", WITHOUT_VALUES)}`;

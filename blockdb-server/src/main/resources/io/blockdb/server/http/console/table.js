@@ -263,13 +263,28 @@ function pastNotice(table, query) {
   return notice("info", text, "clock");
 }
 
+/**
+ * The question for the evidence of a search. Without a filter or a date there is none, because whole histories prove more. An
+ * order is no part of it: the server would leave out what it cannot sort.
+ *
+ * @type {(table: string, query: Query) => import("./evidence.js").Selection | undefined}
+ */
+function questionOf(table, query) {
+  const [{ where, sum, groupBy }, at] = [searchOf(query), unlessPresent(query.at)];
+  const sinceExpired = parseAt(at).micros !== undefined;
+  return where || at
+    ? { question: "find", table, prefix: query.prefix, at, sinceExpired, where, sum, groupBy }
+    : undefined;
+}
+
 /** @type {import("./page.js").Open} */
 export async function open(page) {
   const query = queryOf(page.params);
   const [table, holds] = await Promise.all([tableNamed(page, page.params.get("table") ?? "default"), holdsOf(page)]);
   const { name } = table;
   const readable = page.user.reads(name);
-  const top = () => tableHeading(page, table, holds, "Records", query.prefix);
+  /** @type {(question?: import("./evidence.js").Selection | null) => unknown} */
+  const top = (question) => tableHeading(page, table, holds, "Records", query.prefix, question);
   if (!readable && !(table.proved && isSecureContext)) {
     return () => html`${top()}${lookUp(name)}`;
   }
@@ -324,7 +339,7 @@ export async function open(page) {
         ${more ? html`<p>${action(page, "Show more", () => shown.showMore())}</p>` : nothing}
       </section>`;
   };
-  return () => html`${top()} ${search()}
+  return () => html`${top(!listing ? null : readable ? questionOf(name, query) : undefined)} ${search()}
     ${query.at && listing ? pastNotice(name, query) : nothing}
     ${listing ? records(listing) : notice("bad", failure)}`;
 }

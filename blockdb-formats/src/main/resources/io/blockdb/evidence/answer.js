@@ -1,0 +1,177 @@
+// The answer to the question of an evidence file: its rows and sums, derived from the checked entries.
+
+import { sumChanges } from "blockdb/src/change-sums.js";
+import { search } from "blockdb/src/find/search.js";
+import { Timeline } from "blockdb/src/timeline.js";
+import { isWithin } from "blockdb/src/verifier/question.js";
+import { html, nothing } from "lit-html";
+import { authorOf, difference, missingValue, tableOf, unchangedOf, validUntil, whole } from "./records.js";
+import { counted, keyOf, stored, timeOf } from "./values.js";
+
+/**
+ * @typedef {import("./question.js").Question} Question
+ * @typedef {import("./records.js").Evidence} Evidence
+ * @typedef {import("./records.js").Part} Part
+ * @typedef {import("./records.js").Revision} Revision
+ * @typedef {import("./records.js").Story} Story
+ * @typedef {{kind: string, timestamp: number, author: string, entry: Revision, replaced?: Revision}} Step
+ * @typedef {{part: Part, key: Uint8Array, steps: Step[], before?: Revision, after?: Revision}} Row
+ */
+
+const grouped = (/** @type {string} */ decimal) => decimal.replace(/(?<=^-?\d+)(?=(\d{3})+(\.|$))/g, ",");
+const columnName = (/** @type {string} */ name) => stored(name.replace(/^sum\((.*?)(:number)?\)$/s, "Sum of $1"));
+const warning = (/** @type {unknown} */ text) => html`<p class="erasure">${text}</p>`;
+const isPut = (/** @type {Step} */ { kind }) => kind === "added" || kind === "changed";
+
+/** @param {Step} step An expiry has no entry of its own. */
+const causeOf = ({ kind, entry }) => (kind === "erased" ? entry.erasure : kind === "expired" ? null : entry);
+
+/** @type {(story: Story, startTime: number, endTime: number) => Row} The times decide what has expired. */
+function changeOf({ part, revisions }, startTime, endTime) {
+  const period = /** @type {NonNullable<Part["answer"]>} */ (part.answer);
+  /** @type {Timeline<Revision>} */
+  const record = new Timeline();
+  for (const revision of revisions) {
+    const entry = { ...revision, timestamp: revision.header.timestamp };
+    if (isWithin(period, entry)) {
+      record.write(entry);
+    } else {
+      record.begin(entry, !entry.deleted && (entry.expiresAt || Infinity) > startTime);
+    }
+    if (entry.erasure && isWithin(period, entry.erasure)) {
+      record.note("erased", entry, { author: entry.erasure.author, timestamp: entry.erasure.header.timestamp });
+    }
+  }
+  record.expire(endTime);
+  const { key, before, after } = record.change(revisions[0].key);
+  const steps = record.events.map((event) => ({ ...event, replaced: record.replacedBy(event) }));
+  return { part, key, before, after, steps: steps.sort((one, other) => one.timestamp - other.timestamp) };
+}
+
+/** @type {(evidence: Evidence, question: Question, stories: Story[]) => Row[]} One for each record, as in a diff. */
+function changesOf({ parts, made }, { from, to }, stories) {
+  const latest = (/** @type {"startTime" | "endTime"} */ name) =>
+    Math.max(...parts.map(({ answer }) => answer?.[name] ?? 0));
+  const [startTime, endTime] = [from?.time ?? latest("startTime"), to ? (to.time ?? latest("endTime")) : made];
+  return stories.map((story) => changeOf(story, startTime, endTime)).filter(({ steps }) => steps.length > 0);
+}
+
+/** @type {(stories: Story[]) => Row[]} One for each write and erasure, the newest first, as in the activity. */
+function entriesOf(stories) {
+  const rows = stories.flatMap((story) => {
+    const { part, key, steps } = changeOf(story, 0, 0);
+    return steps.flatMap((step) => {
+      const { sequence } = causeOf(step) ?? {};
+      const [before, after] = [
+        step.kind === "erased" ? step.entry : step.replaced,
+        isPut(step) ? step.entry : undefined,
+      ];
+      const isListed = sequence !== undefined && (part.answer?.listed?.has(sequence) ?? true);
+      return isListed ? { part, key, steps: [step], before, after, sequence } : [];
+    });
+  });
+  return rows.sort((one, other) => other.steps[0].timestamp - one.steps[0].timestamp || other.sequence - one.sequence);
+}
+
+/** @type {(part: Part, step: Step) => unknown} */
+function valuesOf(part, step) {
+  const { kind, entry, replaced } = step;
+  const shown = (/** @type {Revision} */ one) => (one.value ? whole(one.value) : missingValue(part, one));
+  if (kind === "erased") {
+    return html`<p class="aside">Only the value of entry ${entry.sequence}.</p>${shown(entry)}`;
+  }
+  if (!isPut(step) || !replaced) {
+    return isPut(step) ? shown(entry) : replaced && shown(replaced);
+  }
+  const both = () => html`<p class="aside">Before</p>${shown(replaced)}<p class="aside">After</p>${shown(entry)}`;
+  return entry.value ? difference(replaced.value, entry.value, both) : both();
+}
+
+/** @type {(part: Part, step: Step) => unknown} */
+function stepView(part, step) {
+  const [{ kind, timestamp, author, entry, replaced }, cause] = [step, causeOf(step)];
+  const place = cause && html`<span class="aside">entry ${cause.sequence}, block ${cause.header.height}</span>`;
+  const lasting = replaced?.expiresAt && !entry.expiresAt ? html`<p class="aside">It no longer expires.</p>` : nothing;
+  return html`<li>
+    <p class="when">${timeOf(timestamp)} ${place}</p>
+    <div>
+      <p><b>${kind[0].toUpperCase() + kind.slice(1)}</b> ${cause && authorOf(part, author)}</p>
+      ${part.values ? valuesOf(part, step) : nothing} ${isPut(step) ? [validUntil(entry.expiresAt), lasting] : nothing}
+    </div>
+  </li>`;
+}
+
+/** A key such as a UUID tells nobody which record it is. So its other fields follow a change. @param {Row} row */
+const rowView = ({ part, key, steps, after }) => html`<section class="record">
+  <header><h3>${keyOf(key)}</h3></header>
+  <ol>
+    ${steps.map((step) => stepView(part, step))}
+    ${after?.value && steps.some(({ kind }) => kind === "changed") ? html`<li class="result"><p class="when">Value afterwards</p><div>${whole(after.value)}</div></li>` : nothing}
+  </ol>
+</section>`;
+
+/** @type {(gaps: {field: string, missing: number, unreadable: number}[], currencies: string[]) => unknown} */
+const limitsOfSums = (gaps, currencies) => [
+  gaps.map(({ field, missing, unreadable }) =>
+    warning(
+      html`These sums leave out ${counted(missing + unreadable, "value")} with nothing readable in ${stored(field)}.`,
+    ),
+  ),
+  currencies.length > 0 ? warning(html`These sums mix the currencies ${stored(currencies.join(", "))}.`) : nothing,
+];
+
+/** @type {(rows: Row[], sum: string) => Promise<unknown>} */
+async function changeSums(rows, sum) {
+  const { sums, gaps, currencies } = await sumChanges(rows, sum);
+  const repeats = new Set(rows.map(({ key }) => key)).size < rows.length;
+  const cards = sums.map(
+    ({ column, figures }) => html`<h2>${columnName(column)}</h2>
+      <dl class="counts sums">
+        ${["Before", "After", "Difference"].map((name, i) => html`<div><dt>${name}</dt><dd>${grouped(figures[i])}</dd></div>`)}
+      </dl>`,
+  );
+  return html`${cards} ${limitsOfSums(gaps, currencies)}
+    ${repeats ? html`<p class="aside">A record with several rows counts once for each, before and after.</p>` : nothing}`;
+}
+
+/** @type {(question: Question, stories: Story[]) => Promise<unknown>} */
+async function foundView({ sum, groupBy, filters }, stories) {
+  const [, order] = filters.find(([name]) => name === "order") ?? [];
+  const records = stories.map((story) => ({ story, key: story.revisions[0].key, value: story.revisions[0].value }));
+  const { entries, groups, gaps } = await search(records, { sum, groupBy, order });
+  const names = Object.keys(groups[0]?.values ?? {});
+  const isNumber = (/** @type {number} */ i) => names[i]?.startsWith("sum(") ?? true;
+  const rows = groups.map(({ values, count }) =>
+    [...names.map((name) => values[name] ?? "none"), count]
+      .map(String)
+      .map((cell, i) => (isNumber(i) ? html`<b>${grouped(cell)}</b>` : stored(cell))),
+  );
+  const currencies = new Set(groups.flatMap(({ mixedCurrencies = {} }) => Object.values(mixedCurrencies).flat()));
+  const totals = tableOf("Totals", [...names.map(columnName), "Records"], rows, (i) =>
+    i && isNumber(i) ? "number" : "",
+  );
+  return html`${rows.length > 0 ? html`<h2>Totals</h2>${totals}${limitsOfSums(gaps, [...currencies])}` : nothing}
+    <h2>${counted(entries.length, "record")}</h2>
+    ${
+      entries.length > 0
+        ? unchangedOf(
+            entries.map(({ story }) => story),
+            "Records",
+          )
+        : html`<p>The server has found no such record.</p>`
+    }`;
+}
+
+/** @type {(evidence: Evidence, question: Question, stories: Story[]) => Promise<unknown>} */
+export async function answerOf(evidence, question, stories) {
+  const { kind, sum } = question;
+  if (kind === "find") {
+    return foundView(question, stories);
+  }
+  const rows = kind === "log" ? entriesOf(stories) : changesOf(evidence, question, stories);
+  const hasMore = rows.length > 0 && kind === "log" && question.filters.length > 0;
+  return html`${sum ? await changeSums(rows, sum) : nothing}
+    <h2>${kind === "log" ? counted(rows.length, "entry", "entries") : counted(rows.length, "record")}</h2>
+    ${rows.length > 0 ? rows.map(rowView) : html`<p>The file has no such change in this period.</p>`}
+    ${hasMore ? html`<p class="aside">The file’s data also has any other write of these records in the period.</p>` : nothing}`;
+}

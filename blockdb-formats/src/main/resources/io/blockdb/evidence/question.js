@@ -1,0 +1,66 @@
+// The question of an evidence file in words, and what the file leaves to the server's word.
+
+import { base64 } from "blockdb/src/verifier/bytes.js";
+import { KEY_FILTERS } from "blockdb/src/verifier/question.js";
+import { html } from "lit-html";
+import { keyOf, stored, timeOf } from "./values.js";
+
+/**
+ * @typedef {import("blockdb/verifier").Evidence} Evidence
+ * @typedef {NonNullable<Evidence["question"]>} Question
+ */
+
+/** @type {Record<string, string>} */
+export const SUBJECTS = { diff: "Changes", log: "Activity", find: "Records" };
+
+/** A filter that is not listed here is shown with its own name. */
+const FILTERS = new Map([
+  ["author", "By"],
+  ["changed_field", "Changed field"],
+  ["from_key", "From the key"],
+  ["key", "Key"],
+  ["key_contains", "Key contains"],
+  ["kind", "Kinds of change"],
+  ["order", "Ordered by"],
+  ["prefix", "Key begins with"],
+  ["reference", "Reference"],
+  ["since_expired", "With what has expired since"],
+  ["to_key", "Before the key"],
+  ["where", "Condition"],
+]);
+
+/** @param {NonNullable<Question["to"]>} moment */
+function momentInWords({ heights, time }) {
+  if (heights) {
+    return `block ${heights.join(".")}${time === undefined ? "" : `, with the expiries until ${timeOf(time)}`}`;
+  }
+  const text = timeOf(Number(time));
+  return (Number(time) + 1) % 86_400e6 === 0 ? `the end of ${text.slice(0, 10)} UTC` : text;
+}
+
+/** @type {(evidence: Evidence, question: Question) => [string, unknown][]} */
+export function questionInWords({ parts, made }, { kind, from, to, filters }) {
+  const end = to ? momentInWords(to) : `${timeOf(made)}, when this file was made`;
+  const names = new Map(parts.flatMap((part) => [...part.names]));
+  /** @type {(filter: string[]) => [string, unknown]} */
+  const inWords = ([name, text]) => {
+    const shown = KEY_FILTERS.includes(name) ? keyOf(base64(text, name)) : stored(text || '""');
+    const known = name === "author" && names.get(text);
+    return [FILTERS.get(name) ?? name, known ? html`${stored(known)} <span class="aside">${shown}</span>` : shown];
+  };
+  return [
+    ["After", kind !== "find" && (from ? momentInWords(from) : "the beginning of the ledger")],
+    [kind === "find" ? "As they were at" : "Until", end],
+    ["Filters", filters.length === 0 && "none"],
+    ...filters.map(inWords),
+  ];
+}
+
+/** @type {(evidence: Evidence) => string[]} */
+export function serversWordIn({ question, parts }) {
+  return [
+    question && question.kind !== "find" && "That all erasures and expiries are listed.",
+    question?.filters.length && "That the listed records match the filters.",
+    parts.some(({ answer }) => answer?.newest === false) && "That each value was its record’s newest at that moment.",
+  ].flatMap((text) => text || []);
+}

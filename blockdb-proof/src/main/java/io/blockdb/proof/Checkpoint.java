@@ -104,6 +104,11 @@ public final class Checkpoint {
                 && parsed.signatures().size() == 1;
     }
 
+    /** Signs the same tree with the extension line of a count. The caller must have counted. */
+    public Checkpoint withCount(EntryCount count, VerifierKey key, KeyHolder holder) throws IOException {
+        return sign(key, text(origin, treeSize(), root()) + count.line() + "\n", holder);
+    }
+
     private String sealText(Hash contents) {
         return text(origin, treeSize(), root()) + "evidence " + contents + "\n";
     }

@@ -310,6 +310,15 @@ public final class CheckpointVerifier {
         }
     }
 
+    /**
+     * How many signers have signed a checkpoint, whatever the threshold is. A retired key counts up to its end.
+     *
+     * @throws ProofException if a signature is invalid, or the checkpoint is of another ledger
+     */
+    public int countSigners(Checkpoint checkpoint) throws ProofException {
+        return count(signed(checkpoint), key -> !isTooLate(key, checkpoint));
+    }
+
     private List<VerifierKey> signed(Checkpoint checkpoint) throws ProofException {
         List<VerifierKey> keys = valid.get(checkpoint);
         if (keys != null) {

@@ -6,6 +6,7 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
+import io.blockdb.base.TableName;
 import io.blockdb.db.commit.BlockAppender;
 import io.blockdb.db.rules.DeletedKeys;
 import io.blockdb.db.signing.SigningService;
@@ -15,6 +16,7 @@ import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryCount;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
@@ -208,6 +210,25 @@ public final class Engine {
     /** As {@code BlockDb.cosign}, for a tree that nobody needs to have signed yet. */
     public Checkpoint cosign(long blocks, Hash root) throws IOException {
         return signing.get().cosign(blocks, root);
+    }
+
+    /**
+     * The number of a table's entries from block {@code start} to before block {@code end}.
+     *
+     * @throws CheckpointPendingException if the period is long. The next call continues the count
+     */
+    public long count(TableName table, long start, long end) throws IOException {
+        return state.counter().count(table, start, end);
+    }
+
+    /**
+     * Signs a count, as an extension line of a checkpoint of this ledger.
+     *
+     * @throws CannotSignException unless {@link #count} gives the same number
+     */
+    public Checkpoint signCount(Checkpoint tree, EntryCount count) throws IOException {
+        state.counter().requireTrue(tree, count);
+        return signing.get().signCount(tree, count);
     }
 
     /** The block of an entry, from the cache of the receipts. It may lack the values that have their own frames. */

@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.CannotSignException;
+import io.blockdb.db.CheckpointPendingException;
 import io.blockdb.db.Engine;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryCount;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.QuorumReplies;
 import io.blockdb.raft.group.MemberService;
@@ -23,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
@@ -152,7 +155,9 @@ public final class QuorumSigner {
      * Asks all others to add their signatures to a checkpoint of this member.
      *
      * @param signatures how many are enough; at least a majority
+     * @return a count has fewer signatures if a majority needs members that are too old to count
      * @throws CannotSignException if fewer members than a majority have signed it
+     * @throws CheckpointPendingException instead of that for a count, because the others may still be counting
      */
     public Checkpoint collect(Checkpoint own, int signatures) throws IOException {
         Map.Entry<Checkpoint, Checkpoint> known = complete;
@@ -160,6 +165,8 @@ public final class QuorumSigner {
             return known.getValue();
         }
         byte[] note = own.note().getBytes(UTF_8);
+        boolean isCount = EntryCount.in(own) != null;
+        AtomicInteger tooOld = new AtomicInteger();
         List<CompletableFuture<Checkpoint>> asked = new ArrayList<>();
         List<CompletableFuture<Checkpoint>> expected = new ArrayList<>();
         Ranking ranking = new Ranking(group.term(), new ConcurrentLinkedQueue<>());
@@ -167,6 +174,9 @@ public final class QuorumSigner {
             roots.announceCommit(member);
             CompletableFuture<Checkpoint> answer = MemberService.cosign(channels.to(member), note, SIGN_MILLIS)
                     .thenApply(signed -> {
+                        if (isCount && EntryCount.in(signed) == null) {
+                            tooOld.incrementAndGet(); // Release 0.3.0 signs the tree without the count.
+                        }
                         Checkpoint unused =
                                 own.withSignaturesOf(signed); // Fails if the member has signed something else.
                         ranking.members().add(member);
@@ -192,17 +202,22 @@ public final class QuorumSigner {
                 .filter(QuorumReplies::arrived)
                 .map(CompletableFuture::join)
                 .toList();
+        Checkpoint all = signed.stream().reduce(own, Checkpoint::withSignaturesOf);
         if (signed.size() < members / 2) {
-            throw new CannotSignException((signed.size() + 1) + " of " + members
+            // Asking again helps only if a member that can be reached has neither signed nor is too old.
+            if (tooOld.get() > 0 && signed.size() + tooOld.get() >= expected.size()) {
+                return all;
+            }
+            String problem = (signed.size() + 1) + " of " + members
                     + " members have signed, which is no majority: "
                     + String.join(
                             "; ",
                             asked.stream()
                                     .map(QuorumReplies::failure)
                                     .filter(why -> !why.isEmpty())
-                                    .toList()));
+                                    .toList());
+            throw isCount ? new CheckpointPendingException(problem) : new CannotSignException(problem);
         }
-        Checkpoint all = signed.stream().reduce(own, Checkpoint::withSignaturesOf);
         if (count(all) <= members / 2) {
             throw new CannotSignException("the members have only " + count(all) + " different signing "
                     + (count(all) == 1 ? "key" : "keys") + ", which is no majority of " + members

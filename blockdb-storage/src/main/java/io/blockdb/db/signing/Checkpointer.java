@@ -10,6 +10,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryCount;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.StateConfirmation;
@@ -366,6 +367,14 @@ final class Checkpointer {
         Checkpoint known = covering(tree.treeSize());
         SigningKeySelector.SelectedKey chosen = choose(keysToSign(), tree.treeSize(), known);
         return tree.seal(contents, chosen.key().key(), chosen.holder());
+    }
+
+    /** Signs a count that the caller has made, with a checkpoint of this ledger. The anchor never gets that line. */
+    Checkpoint sign(Checkpoint tree, EntryCount count) throws IOException {
+        requireExtends(tree);
+        Checkpoint known = covering(tree.treeSize());
+        SigningKeySelector.SelectedKey chosen = choose(keysToSign(), tree.treeSize(), known);
+        return tree.withCount(count, chosen.key().key(), chosen.holder());
     }
 
     /** Signs exactly the first blocks, which have this root. */

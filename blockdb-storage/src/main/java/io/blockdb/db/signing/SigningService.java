@@ -18,6 +18,7 @@ import io.blockdb.db.index.OpenLedger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.EntryCount;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateConfirmation;
 import io.blockdb.proof.VerifierKey;
@@ -296,11 +297,21 @@ public final class SigningService {
 
     /** As {@code BlockDb.seal}. */
     public Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
+        requireWritableForEvidence();
+        return checkpointer.seal(tree, contents);
+    }
+
+    /** Signs a count that the caller has checked, with a checkpoint of this ledger. */
+    public Checkpoint signCount(Checkpoint tree, EntryCount count) throws IOException {
+        requireWritableForEvidence();
+        return checkpointer.sign(tree, count);
+    }
+
+    private void requireWritableForEvidence() throws IOException {
         requireReplication();
         if (options.readOnly()) {
             throw new CannotSignException("an evidence file needs a new signature: open the database for writing");
         }
-        return checkpointer.seal(tree, contents);
     }
 
     /** Reads the entries for one proof of state. */

@@ -23,6 +23,7 @@ import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.io.FileSystem;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryCount;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.StateConfirmation;
@@ -309,11 +310,16 @@ public final class TableProvers implements AutoCloseable {
     }
 
     /**
-     * As {@code BlockDb.cosign}. A checkpoint with a confirmation gets it only if this database says the same.
+     * As {@code BlockDb.cosign}. A checkpoint with a confirmation or a count gets it only if this database says the same.
      *
      * @throws CannotSignException if it does not
      */
     public Checkpoint cosign(Checkpoint other) throws IOException {
+        EntryCount count = EntryCount.in(other);
+        if (count != null) {
+            state.counter().requireTrue(other, count);
+            return signing.signCount(other, count);
+        }
         StateConfirmation confirmation;
         try {
             confirmation = StateConfirmation.of(other);

@@ -208,14 +208,14 @@ class LogCommandTest {
         assertSays("no file was written", run(1, "evidence -t books --from 2025-04-03 --output", file.toString()));
         assertSays(
                 "would also show 1 other record",
-                run(2, "evidence -t books --from 2025-03-31 --output", file.toString()));
+                run(2, "evidence --format 2 -t books --from 2025-03-31 --output", file.toString()));
         assertFalse(Files.exists(file));
         assertSays(
                 "2 entries of key '03/ä'",
-                run(0, "evidence -t books --from 2025-03-31 --to 2025-04-02 --output", file.toString()));
+                run(0, "evidence --format 2 -t books --from 2025-03-31 --to 2025-04-02 --output", file.toString()));
         assertSays(
                 "3 records with the prefix '03/'",
-                run(0, "evidence -t books --from 2025-03-31 --yes --output", file.toString()));
+                run(0, "evidence --format 2 -t books --from 2025-03-31 --yes --output", file.toString()));
         run(0, "check", file.toString(), "--key", run(0, "key").out().strip());
     }
 

@@ -215,6 +215,10 @@ final class PreviousReleaseIT {
             run(previous, "cli " + erasure(first, "bob"));
             run(previous, "cli %1$s receipt ada --table people > old.json; cli %1$s key > all.vkey".formatted(first));
 
+            assertTrue(here(0, first + " evidence -t people --from 2020-01-01 --yes --output ./old.html")
+                    .out()
+                    .contains("The choice of records is not proved"));
+            run(previous, "cli check old.html --key all.vkey");
             for (ClusterMember member : members) {
                 upgradeDuringWrites(member, members);
                 write(members);
@@ -223,6 +227,7 @@ final class PreviousReleaseIT {
                         "cli --url " + member.url()
                                 + " table create people --policy versioned --erasable --erase-after 90d");
                 checkEachHasEverything(members, shards);
+                answerAQuestion(member, members.indexOf(member) > 0);
                 eraseAndTakeAJob(member, members);
             }
 
@@ -235,6 +240,16 @@ final class PreviousReleaseIT {
         } finally {
             members.forEach(ClusterMember::close);
         }
+    }
+
+    /** Only upgraded members sign a count. The previous release calls the file too new. */
+    private void answerAQuestion(ClusterMember upgraded, boolean majority) throws Exception {
+        here(0, "--url " + upgraded.url() + " evidence -t people --from 2020-01-01 --output ./answer.html");
+        String checked =
+                here(0, "check ./answer.html --key ./all.vkey --threshold 2").out();
+        assertTrue(checked.contains(majority ? "All 5 writes: proved" : "choice of records is not proved"), checked);
+        String said = run(previous, "cli check answer.html --key all.vkey 2>&1 || echo exit $?");
+        assertTrue(said.contains("version 3") && said.contains("exit 3") && !said.contains("forged"), said);
     }
 
     private void upgradeDuringWrites(ClusterMember member, List<ClusterMember> all) throws Exception {

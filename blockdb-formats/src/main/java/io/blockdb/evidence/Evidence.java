@@ -32,6 +32,7 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
      * @param shownKeys the keys in those proofs
      * @param anchors checkpoints that the ledger continues
      * @param sealedBy the key that has signed all of the part
+     * @param period null unless the file answers a question
      */
     public record Part(
             Beginning beginning,
@@ -40,7 +41,8 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
             boolean complete,
             List<RevealedKey> shownKeys,
             List<Anchor> anchors,
-            VerifierKey sealedBy) {}
+            VerifierKey sealedBy,
+            Answer.@Nullable Period period) {}
 
     /**
      * The first line of a part.
@@ -54,6 +56,7 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
      * @param keys the keys of the ledger, as the part names them
      * @param head it shows the state after the blocks of this checkpoint
      * @param version that of its format
+     * @param question what it answers; null before version 3. With a question, the selection is the whole table
      */
     public record Beginning(
             EvidenceSelection selection,
@@ -64,7 +67,8 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
             Hash page,
             List<VerifierKey> keys,
             Checkpoint head,
-            int version) {}
+            int version,
+            @Nullable EvidenceQuestion question) {}
 
     /**
      * One write of a record.
@@ -87,16 +91,25 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
      */
     public record Anchor(Checkpoint checkpoint, Map<String, Long> accepted) {}
 
+    /** What the file says to its question; null if it has whole histories instead. */
+    public @Nullable Answer answer() {
+        EvidenceQuestion question = parts.get(0).beginning().question();
+        return question == null ? null : new Answer(question, parts);
+    }
+
     /** Whether it is proved that nothing is missing. */
     public boolean complete() {
-        return parts.stream().allMatch(Part::complete);
+        Answer answer = answer();
+        return answer == null ? parts.stream().allMatch(Part::complete) : answer.verdict() == Answer.Verdict.PROVED;
     }
 
     /** What the proofs of completeness show of the keys of other records. */
     public List<RevealedKey> revealedKeys() {
-        return RevealedKey.outside(
-                selection,
-                parts.stream().flatMap(part -> part.shownKeys().stream()).toList());
+        List<RevealedKey> shown =
+                parts.stream().flatMap(part -> part.shownKeys().stream()).toList();
+        return answer() == null
+                ? RevealedKey.outside(selection, shown)
+                : RevealedKey.outside(Answer.byKey(revisions()).navigableKeySet(), shown);
     }
 
     /** The revisions of all parts by key, and for each key the oldest first. */

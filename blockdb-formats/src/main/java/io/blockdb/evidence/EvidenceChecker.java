@@ -9,6 +9,7 @@ import io.blockdb.proof.Signer;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Checks the data of an evidence file with only the verifier keys, as docs/proof-files.md specifies. No I/O, no clock.
@@ -52,6 +53,7 @@ public final class EvidenceChecker {
             Evidence.Beginning other = parts.get(i).beginning();
             require(
                     other.selection().isSame(first.selection())
+                            && Objects.equals(other.question(), first.question())
                             && other.shards() == first.shards()
                             && other.values() == first.values()
                             && other.made() == first.made()
@@ -64,7 +66,23 @@ public final class EvidenceChecker {
                 .distinct()
                 .count();
         require(ledgers == needed, "the parts of the file do not belong together");
-        return new Evidence(first.selection(), parts);
+        Evidence evidence = new Evidence(first.selection(), parts);
+        Answer answer = evidence.answer();
+        if (answer != null) {
+            require(
+                    answer.periods().stream()
+                                    .map(Answer.Period::layout)
+                                    .distinct()
+                                    .count()
+                            == 1,
+                    "the parts of the file do not belong together");
+            // Otherwise one shard could pass for the whole database, by leaving out its layout.
+            require(
+                    keyring.ledgers().size() == needed,
+                    "the keys are those of " + keyring.ledgers().size() + " ledgers, but the file has " + needed
+                            + ": a shard is missing, or some keys belong to another database");
+        }
+        return evidence;
     }
 
     /** Checks the data with the keys that it names itself. That finds damage, but no forgery. */
@@ -73,7 +91,7 @@ public final class EvidenceChecker {
         try {
             for (String line :
                     data.lines().filter(EvidencePartChecker::isBeginning).toList()) {
-                signers.add(new Signer(EvidencePartChecker.beginning(line).keys()));
+                EvidencePartChecker.beginning(line).keys().forEach(key -> signers.add(Signer.of(key)));
             }
             return check(data, signers, 1);
         } catch (IllegalArgumentException e) {

@@ -24,14 +24,17 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateSearch;
 import io.blockdb.proof.StateVerifier;
 import io.blockdb.proof.VerifierKey;
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,7 @@ final class EvidencePartChecker {
     private final Evidence.Beginning beginning;
     private final Checkpoint head;
     private final EvidenceSelection selection;
+    private final Set<ByteBuffer> shownInStates = new LinkedHashSet<>();
 
     /** The line that is not taken yet; empty at the end. */
     private String line;
@@ -69,11 +73,11 @@ final class EvidencePartChecker {
         return line.startsWith("{\"evidence\":");
     }
 
-    private boolean isNext(String kind) {
+    boolean isNext(String kind) {
         return line.startsWith("{\"" + kind + "\":");
     }
 
-    private String take() {
+    String take() {
         String taken = line;
         digest.update(taken.getBytes(UTF_8));
         digest.update((byte) '\n');
@@ -83,11 +87,14 @@ final class EvidencePartChecker {
 
     static Evidence.Beginning beginning(String line) throws MalformedException {
         JsonReader json = new JsonReader(line);
-        int version = line.startsWith("{\"evidence\":1,") ? 1 : EvidenceWriter.VERSION;
+        int version = line.startsWith("{\"evidence\":1,")
+                ? 1
+                : line.startsWith("{\"evidence\":2,") ? 2 : AnswerWriter.VERSION;
         json.field('{', "evidence").version("evidence version", version);
         String table = json.field(',', "table").string();
-        boolean oneKey = choice(json.field(',', "kind").string(), "key", "prefix");
-        byte[] key = json.field(',', "key").bytes();
+        EvidenceQuestion question = version == AnswerWriter.VERSION ? EvidenceQuestion.read(table, json) : null;
+        boolean oneKey = question == null && choice(json.field(',', "kind").string(), "key", "prefix");
+        byte[] key = question == null ? json.field(',', "key").bytes() : new byte[0];
         long shard = json.field(',', "shard").number();
         long shards = json.field(',', "shards").number();
         boolean values = choice(json.field(',', "values").string(), "shown", "withheld");
@@ -105,7 +112,16 @@ final class EvidencePartChecker {
         try {
             EvidenceSelection selection = new EvidenceSelection(TableName.of(table), oneKey, key);
             return new Evidence.Beginning(
-                    selection, (int) shard, (int) shards, values, made, Hash.parse(page), keys, head, version);
+                    selection,
+                    (int) shard,
+                    (int) shards,
+                    values,
+                    made,
+                    Hash.parse(page),
+                    keys,
+                    head,
+                    version,
+                    question);
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
@@ -118,7 +134,7 @@ final class EvidencePartChecker {
         return found.equals(yes);
     }
 
-    private static void end(JsonReader json) throws MalformedException {
+    static void end(JsonReader json) throws MalformedException {
         json.expect('}');
         json.end();
     }
@@ -127,12 +143,16 @@ final class EvidencePartChecker {
         CheckpointVerifier trusted = keyring.of(head.origin().ledgerId());
         trusted.verify(head);
         require(!selection.oneKey() || isOfThisShard(selection.key()), "the record belongs to another shard");
+        AnswerChecker answer = beginning.question() == null ? null : new AnswerChecker(this, keyring, beginning);
         List<Evidence.Revision> revisions = new ArrayList<>();
         for (long last = -1; isNext("record"); ) {
             Evidence.Revision revision = revision(new JsonReader(take()));
             require(revision.entry().sequence() > last, "the entries are not in the order of the ledger");
             last = revision.entry().sequence();
             revisions.add(revision);
+        }
+        if (answer != null) {
+            answer.entries(revisions);
         }
         Map<String, String> names = new HashMap<>();
         while (isNext("author")) {
@@ -141,13 +161,18 @@ final class EvidencePartChecker {
                     json.field('{', "author").string(), json.field(',', "name").string());
             end(json);
         }
-        boolean complete = isNext("state");
-        List<RevealedKey> shownKeys = complete ? completeness(revisions) : List.of();
+        Answer.Period period = answer == null ? null : answer.completeness(revisions);
+        boolean complete = answer == null && isNext("state");
+        if (complete) {
+            completeness(revisions);
+        }
+        List<RevealedKey> shownKeys =
+                shownInStates.stream().map(text -> RevealedKey.in(text.array())).toList();
         List<Evidence.Anchor> anchors = new ArrayList<>();
         while (isNext("anchor")) {
             anchors.add(anchor(new JsonReader(take())));
         }
-        return new Evidence.Part(beginning, revisions, names, complete, shownKeys, anchors, seal());
+        return new Evidence.Part(beginning, revisions, names, complete, shownKeys, anchors, seal(), period);
     }
 
     private boolean isOfThisShard(byte[] key) {
@@ -197,13 +222,11 @@ final class EvidencePartChecker {
         return entry;
     }
 
-    /** The proofs of state must find exactly the revisions that have receipts. Returns the keys in them. */
-    private List<RevealedKey> completeness(List<Evidence.Revision> revisions)
-            throws MalformedException, ProofException {
+    /** The proofs of state must find exactly the revisions that have receipts. */
+    private void completeness(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
         Map<Long, byte[]> shown = new HashMap<>();
         revisions.forEach(
                 each -> shown.put(each.entry().sequence(), each.entry().key()));
-        List<RevealedKey> keys = new ArrayList<>();
         StateQuestion question;
         try {
             question = selection.question(head.treeSize());
@@ -211,14 +234,7 @@ final class EvidencePartChecker {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
         while (question != null) {
-            require(isNext("state"), "the last pages of the proof of state are missing");
-            StateProof proof = StateProof.parse(take().getBytes(UTF_8));
-            ProvedState page = StateVerifier.verify(proof, question, keyring);
-            StateSearch.shownBy(proof, question, head.treeSize()).forEach(text -> keys.add(RevealedKey.in(text)));
-            GrowthProof.parse(take().getBytes(UTF_8)).verify(head, page.checkpoint());
-            require(
-                    page.root().shard() == beginning.shard() && page.root().shards() == beginning.shards(),
-                    "the proof of state comes from another shard");
+            ProvedState page = statePage(question);
             for (ProvedRevision found : page.revisions()) {
                 require(
                         Arrays.equals(shown.remove(found.sequence()), found.key()),
@@ -227,7 +243,19 @@ final class EvidencePartChecker {
             question = page.nextQuestion().orElse(null);
         }
         require(shown.isEmpty(), "the proof of state lacks an entry that has a receipt");
-        return keys;
+    }
+
+    /** Reads and checks the next page of a proof of state. */
+    ProvedState statePage(StateQuestion question) throws MalformedException, ProofException {
+        require(isNext("state"), "the last pages of the proof of state are missing");
+        StateProof proof = StateProof.parse(take().getBytes(UTF_8));
+        ProvedState page = StateVerifier.verify(proof, question, keyring);
+        StateSearch.shownBy(proof, question, page.at()).forEach(text -> shownInStates.add(ByteBuffer.wrap(text)));
+        GrowthProof.parse(take().getBytes(UTF_8)).verify(head, page.checkpoint());
+        require(
+                page.root().shard() == beginning.shard() && page.root().shards() == beginning.shards(),
+                "the proof of state comes from another shard");
+        return page;
     }
 
     private Evidence.Anchor anchor(JsonReader json) throws MalformedException, ProofException {

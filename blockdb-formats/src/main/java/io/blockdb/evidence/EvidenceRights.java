@@ -1,5 +1,7 @@
 package io.blockdb.evidence;
 
+import io.blockdb.base.Author;
+
 /**
  * What the person who asks for an evidence file may see.
  *
@@ -10,4 +12,9 @@ package io.blockdb.evidence;
 public record EvidenceRights(boolean values, boolean audits, String principal) {
     /** The rights of somebody who has the directory. */
     public static final EvidenceRights EVERYTHING = new EvidenceRights(true, true, "");
+
+    /** Whether the person may see the name of an author's principal. */
+    boolean mayName(String author) {
+        return audits || Author.parse(author).principal().equals(principal);
+    }
 }

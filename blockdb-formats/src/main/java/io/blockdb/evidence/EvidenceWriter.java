@@ -6,7 +6,6 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.anchors.EndorsedNotes;
-import io.blockdb.base.Author;
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
@@ -29,7 +28,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,7 @@ public final class EvidenceWriter {
     static final TableName ERASURES = TableName.of("_erasures");
 
     /** No line of a revision is shorter. */
-    private static final int REVISION_BYTES_MIN = 600;
+    static final int REVISION_BYTES_MIN = 600;
 
     /** A longer value stays in base64, because escapes could make it six times as long. */
     private static final int TEXT_BYTES_MAX = 64 << 10;
@@ -62,6 +63,9 @@ public final class EvidenceWriter {
     private final int bytesMax;
     private final EvidenceLineBuffer lines;
     private final Set<String> authors = new TreeSet<>();
+
+    /** Many proofs of state have the same confirmation, so the other members sign each only once. */
+    private final Map<Checkpoint, Checkpoint> confirmations = new HashMap<>();
 
     /** The other members of a cluster. */
     @FunctionalInterface
@@ -108,14 +112,26 @@ public final class EvidenceWriter {
         for (long sequence : rights.audits() ? List.<Long>of() : sequences) {
             hidesReasons |= state.newestSequence(ERASURES, erasureKey(sequence)) >= 0;
         }
-        beginning(hidesReasons ? VERSION : 1, head, page, made);
+        beginning(hidesReasons ? VERSION : 1, head, page, made, json -> {
+            json.writeStringField("kind", selection.oneKey() ? "key" : "prefix");
+            json.writeStringField("key", base64(selection.key()));
+        });
         for (long sequence : sequences.stream().sorted().toList()) {
             revision(db.receipt(sequence, head), state, head);
         }
         names();
         if (complete && state.isProved(selection.table())) {
-            completeness(head);
+            state(selection.question(head.treeSize()), head);
         }
+        return end(head, anchors);
+    }
+
+    void line(EvidenceLineBuffer.Fields fields) throws IOException {
+        lines.add(fields);
+    }
+
+    /** Adds the anchors and the seal, and returns the part. */
+    byte[] end(Checkpoint head, List<AnchoredCheckpoint> anchors) throws IOException {
         for (AnchoredCheckpoint anchored : anchors) {
             anchor(anchored, head);
         }
@@ -124,13 +140,14 @@ public final class EvidenceWriter {
         return lines.bytes();
     }
 
-    private void beginning(int version, Checkpoint head, Hash page, long made) throws IOException {
+    /** @param asked writes the fields between the table and the shard */
+    void beginning(int version, Checkpoint head, Hash page, long made, EvidenceLineBuffer.Fields asked)
+            throws IOException {
         ShardLayout layout = db.shard().layout();
         lines.add(json -> {
             json.writeNumberField("evidence", version);
             json.writeStringField("table", selection.table().toString());
-            json.writeStringField("kind", selection.oneKey() ? "key" : "prefix");
-            json.writeStringField("key", base64(selection.key()));
+            asked.write(json);
             json.writeNumberField(
                     "shard", layout == null ? 0 : layout.shardOf(head.origin().ledgerId()));
             json.writeNumberField("shards", layout == null ? 1 : layout.count());
@@ -147,7 +164,7 @@ public final class EvidenceWriter {
     }
 
     /** Key and value are written as text where they are text, so that the file can be read and searched without a program. */
-    private void revision(Receipt whole, Snapshot state, Checkpoint head) throws IOException {
+    void revision(Receipt whole, Snapshot state, Checkpoint head) throws IOException {
         Receipt receipt = rights.values() ? whole : whole.withheld();
         byte[] value = receipt.value();
         byte[] salt = receipt.salt();
@@ -187,11 +204,9 @@ public final class EvidenceWriter {
         return Arrays.equals(text.getBytes(UTF_8), bytes) ? text : null;
     }
 
-    private void names() throws IOException {
+    void names() throws IOException {
         for (String id : authors) {
-            String name = rights.audits() || Author.parse(id).principal().equals(rights.principal())
-                    ? Entry.Author.of(id, replica).name()
-                    : null;
+            String name = rights.mayName(id) ? Entry.Author.of(id, replica).name() : null;
             if (name != null) {
                 lines.add(json -> {
                     json.writeStringField("author", id);
@@ -202,10 +217,15 @@ public final class EvidenceWriter {
     }
 
     /** The root may be written after the head. So each page comes with the proof that its checkpoint continues the head. */
-    private void completeness(Checkpoint head) throws IOException {
-        for (StateQuestion question = selection.question(head.treeSize()); question != null; ) {
+    void state(StateQuestion first, Checkpoint head) throws IOException {
+        for (StateQuestion question = first; question != null; ) {
             StateProof page = db.provedTables().prove(question, ProvedTables.LIMIT_MAX);
-            Checkpoint confirmed = cosigners.cosigned(checkpointOf(page.receipt()));
+            Checkpoint own = checkpointOf(page.receipt());
+            Checkpoint confirmed = confirmations.get(own);
+            if (confirmed == null) {
+                confirmed = cosigners.cosigned(own);
+                confirmations.put(own, confirmed);
+            }
             byte[] next = page.next();
             lines.add(
                     new StateProof(db.receipt(page.receipt().sequence(), confirmed), next, page.runs(), page.entries())
@@ -238,13 +258,17 @@ public final class EvidenceWriter {
         List<Hash> path = db.consistency(anchored.size(), head.treeSize()).path();
         lines.add(json -> {
             json.writeStringField("anchor", note);
-            json.writeArrayFieldStart("proof");
-            for (Hash hash : path) {
-                json.writeString(base64(hash.toBytes()));
-            }
-            json.writeEndArray();
+            hashes(json, "proof", path);
             acceptances(json, anchored);
         });
+    }
+
+    static void hashes(JsonGenerator json, String field, List<Hash> path) throws IOException {
+        json.writeArrayFieldStart(field);
+        for (Hash hash : path) {
+            json.writeString(base64(hash.toBytes()));
+        }
+        json.writeEndArray();
     }
 
     private static void acceptances(JsonGenerator json, AnchoredCheckpoint anchored) throws IOException {
@@ -258,7 +282,7 @@ public final class EvidenceWriter {
         json.writeEndArray();
     }
 
-    private static String base64(byte[] bytes) {
+    static String base64(byte[] bytes) {
         return Base64.getEncoder().encodeToString(bytes);
     }
 }

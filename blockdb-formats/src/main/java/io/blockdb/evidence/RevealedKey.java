@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.stream.Stream;
 
 /**
  * The key of another record that a proof of completeness shows. Such a proof names the neighbors of its records, and the
@@ -30,10 +32,19 @@ public record RevealedKey(byte[] key, boolean whole) {
 
     /** Those of some keys that say more than the selection and the other keys do, in their order. */
     static List<RevealedKey> outside(EvidenceSelection selection, List<RevealedKey> shown) {
+        return distinct(
+                shown.stream().filter(each -> !selection.range().contains(each.key) && !each.mayBe(selection.key())));
+    }
+
+    /** The same for a selection of single keys. */
+    static List<RevealedKey> outside(NavigableSet<byte[]> selected, List<RevealedKey> shown) {
+        return distinct(shown.stream()
+                .filter(each -> Stream.ofNullable(selected.ceiling(each.key)).noneMatch(each::mayBe)));
+    }
+
+    private static List<RevealedKey> distinct(Stream<RevealedKey> keys) {
         List<RevealedKey> others = new ArrayList<>();
-        for (RevealedKey next : shown.stream()
-                .filter(each -> !selection.range().contains(each.key) && !each.mayBe(selection.key()))
-                .sorted(Comparator.comparing(RevealedKey::key, Arrays::compareUnsigned)
+        for (RevealedKey next : keys.sorted(Comparator.comparing(RevealedKey::key, Arrays::compareUnsigned)
                         .thenComparing(RevealedKey::whole))
                 .toList()) {
             if (!others.isEmpty() && others.get(others.size() - 1).mayBe(next.key)) {

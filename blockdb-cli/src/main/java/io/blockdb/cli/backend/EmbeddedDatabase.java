@@ -1,11 +1,13 @@
 package io.blockdb.cli.backend;
 
 import io.blockdb.anchors.AnchorFiles;
+import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.anchors.EndorsedNotes;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.CheckpointPendingException;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.Commit;
 import io.blockdb.db.CopyProgress;
@@ -16,7 +18,10 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.db.Stats;
+import io.blockdb.evidence.AnswerRequest;
+import io.blockdb.evidence.AnswerWriter;
 import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceRights;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
@@ -34,6 +39,7 @@ import io.blockdb.service.Maintenance;
 import io.blockdb.service.Replica;
 import io.blockdb.service.Store;
 import io.blockdb.service.StoreException;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -222,13 +228,7 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
 
     /** An evidence file, with what a server's anchors have left in the data directory. */
     public byte[] evidence(Path directory, EvidenceSelection selection, boolean complete) throws IOException {
-        SingleShardGuard.refuse(db, "make an evidence file");
-        if (tables().stream().noneMatch(table -> table.name().equals(selection.table()))) {
-            throw new StoreException(ErrorCode.NOT_FOUND, "there is no table '" + selection.table() + "'");
-        }
-        if (complete && db.provedTables().isProved(selection.table())) {
-            db.provedTables().build(selection.table(), (done, total) -> {});
-        }
+        prepareEvidence(selection.table(), complete);
         Checkpoint head = db.checkpoint();
         EvidencePage page = EvidencePage.current();
         byte[] part = new EvidenceWriter(
@@ -244,6 +244,43 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
                         db.snapshot().timeMicros(),
                         complete);
         return page.around(List.of(part));
+    }
+
+    /** The evidence file that answers a question. */
+    public byte[] evidence(Path directory, EvidenceQuestion question, boolean complete) throws IOException {
+        prepareEvidence(question.table(), complete);
+        AnswerRequest request = AnswerRequest.of(
+                store(), question, EvidenceRights.EVERYTHING, db.snapshot().timeMicros(), complete);
+        List<AnchoredCheckpoint> anchors =
+                AnchorFiles.of(directory, db.checkpoint().origin().ledgerId()).newest();
+        byte[] part = untilCounted(
+                () -> new AnswerWriter(this, EvidenceWriter.Cosigners.NONE, request, EvidenceWriter.BYTES_MAX)
+                        .write(db::checkpoint, anchors));
+        return EvidencePage.current().around(List.of(part));
+    }
+
+    /** Repeats work while its count is pending. A directory forgets how far it has counted when the command ends. */
+    public static <T> T untilCounted(Task<T> work) throws IOException {
+        for (String progress = ""; ; ) {
+            try {
+                return work.run();
+            } catch (CheckpointPendingException pending) {
+                if (progress.equals(pending.toString())) {
+                    throw pending;
+                }
+                progress = pending.toString();
+            }
+        }
+    }
+
+    private void prepareEvidence(TableName name, boolean complete) throws IOException {
+        SingleShardGuard.refuse(db, "make an evidence file");
+        if (tables().stream().noneMatch(table -> table.name().equals(name))) {
+            throw new StoreException(ErrorCode.NOT_FOUND, "there is no table '" + name + "'");
+        }
+        if (complete && db.provedTables().isProved(name)) {
+            db.provedTables().build(name, (done, total) -> {});
+        }
     }
 
     @Override

@@ -1,28 +1,35 @@
 package io.blockdb.cli.check;
 
+import io.blockdb.cli.options.AtOption;
 import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.evidence.EvidenceQuestion;
+import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Demands;
 import io.blockdb.proof.Endorsement;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.ProofException;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.text.CountFormat;
+import io.blockdb.text.Encoding;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 /** {@code check}: recognises a proof, and hands it to the command for its kind. */
 @Command(
@@ -37,6 +44,7 @@ import picocli.CommandLine.Parameters;
             "  receipt            --value, --digest-of, --checkpoint, --consistency, --witnesses, --stamp-ca",
             "  bundle             --witnesses, --stamp-ca",
             "  evidence file      --checkpoint, --consistency, --witnesses, --stamp-ca",
+            "                     and its question, as for 'evidence': --from and --to are moments, --get is KEY",
             "  checkpoint         --witnesses, --stamp-ca",
             "  consistency proof  --checkpoint, or OLDER",
             "  proof of state     the question: --table with --get, --history, --prefix, or --from and --to; --at, --at-least",
@@ -54,6 +62,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  blockdb-cli check invoice-17.json --key blockdb.vkey",
             "  blockdb-cli check march.html --key blockdb.vkey --output csv",
+            "  blockdb-cli check late.html --key blockdb.vkey --table payments --from 2026-03-31",
             "  blockdb-cli check march.jsonl --key blockdb.vkey --table payments --prefix 2026-03/",
             "  blockdb-cli check growth.json --key blockdb.vkey --checkpoint monday.note"
         })
@@ -78,6 +87,9 @@ public final class CheckCommand extends RecordsCommand {
 
     @Mixin
     private TableOption table;
+
+    @Mixin
+    private QuestionOptions filters;
 
     @Option(names = "--value", paramLabel = "FILE", description = CheckReceiptCommand.VALUE_HELP)
     private @Nullable String value;
@@ -110,7 +122,7 @@ public final class CheckCommand extends RecordsCommand {
                     delegate(new CheckReceiptCommand(file, keys, demanded, value, document.read(), kept(proofs)))
                             .check(input, proofs);
                 case EVIDENCE ->
-                    delegate(new CheckEvidenceCommand(file, keys, demanded, kept(proofs)))
+                    delegate(new CheckEvidenceCommand(file, keys, demanded, kept(proofs), question()))
                             .check(input, proofs);
                 case EXPORT -> delegate(new CheckExportCommand(file, keys)).check(input, proofs);
                 case STATE ->
@@ -120,6 +132,46 @@ public final class CheckCommand extends RecordsCommand {
                 case CHECKPOINT -> checkCheckpoint(input.checkpoint(), proofs);
             };
         }
+    }
+
+    /** The question that an evidence file must answer; null if the command line asks none. */
+    private @Nullable EvidenceQuestion question() {
+        if (!table.given() && !filters.given() && !asked.namesKeys() && text("--at") == null) {
+            return null;
+        }
+        String key = text("--get");
+        String prefix = text("--prefix");
+        if (key != null && prefix != null) {
+            throw new UsageException("--get cannot be combined with --prefix");
+        }
+        Encoding encoding = spec().commandLine().getParseResult().matchedOptionValue("--key-encoding", Encoding.TEXT);
+        byte[] bytes =
+                key != null ? encoding.decode("--get", key) : encoding.decode("--prefix", prefix == null ? "" : prefix);
+        try {
+            return filters.question(
+                    new EvidenceSelection(table.toRead(), key != null, bytes),
+                    moment("--from"),
+                    moment("--to"),
+                    moment("--at"),
+                    Map.of());
+        } catch (IllegalArgumentException | TypeConversionException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** These options are declared for a proof of state, where they mean something else. */
+    private @Nullable String text(String option) {
+        return spec().commandLine().getParseResult().matchedOptionValue(option, null);
+    }
+
+    private @Nullable ReadPoint moment(String option) {
+        String text = text(option);
+        AtOption at = text == null ? null : new AtOption.Converter().convert(text);
+        if (at != null && at.source() != null) {
+            throw new UsageException(
+                    option + ": only the database knows a source's time. Give the height of the block");
+        }
+        return at == null ? null : AtOption.asOf(at).point();
     }
 
     private List<GrowthProof> proofs() throws IOException {

@@ -4,9 +4,11 @@ import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.evidence.Answer;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Demands;
 import io.blockdb.proof.Endorsement;
@@ -14,9 +16,11 @@ import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,15 +52,21 @@ public final class CheckEvidenceCommand extends RecordsCommand {
     private EndorsementPolicyOptions demanded;
 
     private @Nullable KeptCheckpoint kept;
+    private @Nullable EvidenceQuestion asked;
 
     public CheckEvidenceCommand() {}
 
     CheckEvidenceCommand(
-            String file, TrustedKeys keys, EndorsementPolicyOptions demanded, @Nullable KeptCheckpoint kept) {
+            String file,
+            TrustedKeys keys,
+            EndorsementPolicyOptions demanded,
+            @Nullable KeptCheckpoint kept,
+            @Nullable EvidenceQuestion asked) {
         this.file = file;
         this.keys = keys;
         this.demanded = demanded;
         this.kept = kept;
+        this.asked = asked;
     }
 
     @Override
@@ -98,10 +108,13 @@ public final class CheckEvidenceCommand extends RecordsCommand {
             messages().line("  " + Text.printable(retired.explained(e).reason()));
             return ExitCode.NO;
         }
+        if (asked != null && !answers(evidence.answer(), asked)) {
+            return ExitCode.NO;
+        }
         EvidenceRows rows = new EvidenceRows(evidence);
         rows.unproved().forEach(out()::alsoUnproved);
         if (!evidence.revisions().isEmpty() || format != OutputFormat.TABLE) {
-            try (Rows table = Rows.of(format, session(), EvidenceRows.COLUMNS)) {
+            try (Rows table = Rows.of(format, session(), rows.columns())) {
                 rows.addTo(table);
             }
         }
@@ -119,6 +132,9 @@ public final class CheckEvidenceCommand extends RecordsCommand {
         lines.add(ours ? "Page:      the one that this release writes" : "Page:      not checked");
         endorsements.forEach(found -> lines.addAll(EndorsementPolicyOptions.lines(found)));
         lines.addAll(history);
+        Stream.ofNullable(evidence.answer())
+                .flatMap(answer -> answer.notProved().stream())
+                .forEach(text -> lines.add("Not proved: " + text));
         if (evidence.parts().stream().anyMatch(part -> !part.names().isEmpty())) {
             lines.add("Not proved: the names of the authors. Their ids are verified, and --output csv has them.");
         }
@@ -143,6 +159,21 @@ public final class CheckEvidenceCommand extends RecordsCommand {
         return ExitCode.DONE;
     }
 
+    private boolean answers(@Nullable Answer answer, EvidenceQuestion question) {
+        if (answer == null) {
+            throw new UsageException(
+                    "a question does not apply to " + file
+                            + ", which is an evidence file with whole histories. Check it without a question, and read which records it has");
+        }
+        boolean same = answer.question().selectsAs(question);
+        if (!same) {
+            messages().line(messages().style().bad("✗") + " The evidence file answers another question");
+            messages().line("  You ask:    " + QuestionOptions.written(question));
+            messages().line("  It answers: " + QuestionOptions.written(answer.question()));
+        }
+        return same;
+    }
+
     /** The checkpoint of each ledger in the file. */
     public static List<Checkpoint> heads(Evidence evidence) {
         return evidence.parts().stream().map(part -> part.beginning().head()).toList();
@@ -154,6 +185,14 @@ public final class CheckEvidenceCommand extends RecordsCommand {
                 .mapToLong(each -> (each.erasure() == null ? each.entry() : each.erasure()).height())
                 .max()
                 .orElse(0);
+        // An answer also says that there was no other write. An anchor from before its second root does not vouch for
+        // that.
+        Answer.Period period = part.period();
+        if (period != null) {
+            newest = Math.max(
+                    newest,
+                    period.roots() == null ? period.start() - 1 : period.roots().height());
+        }
         ProofException problem = new ProofException(
                 ProofException.Step.CHECKPOINT,
                 "no anchor in the file covers block " + newest + ": make the file again after anchors.interval");

@@ -4,7 +4,12 @@ import io.blockdb.base.Author;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.RecordChange;
+import io.blockdb.evidence.Answer;
+import io.blockdb.evidence.AnswerRow;
 import io.blockdb.evidence.Evidence;
+import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ProvedEntry;
@@ -13,13 +18,18 @@ import io.blockdb.text.Text;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** What an evidence file proves, as rows and in words. */
 public record EvidenceRows(Evidence evidence) {
-    static final List<Column> COLUMNS = List.of(
+    private static final List<Column> COLUMNS = List.of(
             Column.bytes("key", "KEY"),
             Column.number("sequence_number", "SEQUENCE"),
             Column.number("height", ""),
@@ -32,10 +42,29 @@ public record EvidenceRows(Evidence evidence) {
             Column.text("by", "BY"),
             Column.bytes("value", "VALUE"));
 
+    /** An answer about a period also says what has happened, at the entries that are its rows. */
+    List<Column> columns() {
+        return hasPeriod()
+                ? Stream.concat(COLUMNS.stream(), Stream.of(Column.text("kind", "CHANGE")))
+                        .toList()
+                : COLUMNS;
+    }
+
+    private boolean hasPeriod() {
+        Answer answer = evidence.answer();
+        return answer != null && answer.question().kind() != EvidenceQuestion.Kind.FIND;
+    }
+
     /** Adds a row for each revision. An erasure follows the revision whose value it has erased. */
     void addTo(Rows rows) throws IOException {
         Map<String, String> names = new HashMap<>();
         evidence.parts().forEach(part -> names.putAll(part.names()));
+        Answer answer = evidence.answer();
+        IdentityHashMap<ProvedEntry, String> kinds = new IdentityHashMap<>();
+        if (answer != null) {
+            AnswerRow.of(answer)
+                    .forEach(row -> kinds.put(row.entry(), row.kind().toString()));
+        }
         for (Evidence.Revision revision : evidence.revisions()) {
             ProvedEntry entry = revision.entry();
             ProvedEntry erasure = revision.erasure();
@@ -45,31 +74,35 @@ public record EvidenceRows(Evidence evidence) {
                     entry.key(),
                     entry,
                     entry.deletion() ? "deleted" : entry.value() == null ? without : "put",
+                    kinds.get(entry),
                     names);
             if (erasure != null) {
-                add(rows, entry.key(), erasure, "erasure", names);
+                add(rows, entry.key(), erasure, "erasure", kinds.get(erasure), names);
             }
         }
     }
 
-    private static void add(Rows rows, byte[] key, ProvedEntry entry, String state, Map<String, String> names)
+    private void add(
+            Rows rows, byte[] key, ProvedEntry entry, String state, @Nullable String kind, Map<String, String> names)
             throws IOException {
         String author = entry.author().isEmpty() ? null : entry.author();
         Author parts = Author.parse(entry.author());
-        rows.add(
-                key,
-                entry.sequence(),
-                entry.height(),
-                entry.timestamp(),
-                state,
-                entry.table().toString(),
-                entry.expiresAt() == 0 ? null : entry.expiresAt(),
-                author,
-                names.get(entry.author()),
-                parts.hasEndUser()
-                        ? parts.describe(names.get(entry.author()))
-                        : names.getOrDefault(entry.author(), author),
-                entry.value());
+        @Nullable
+        Object[] cells = {
+            key,
+            entry.sequence(),
+            entry.height(),
+            entry.timestamp(),
+            state,
+            entry.table().toString(),
+            entry.expiresAt() == 0 ? null : entry.expiresAt(),
+            author,
+            names.get(entry.author()),
+            parts.hasEndUser() ? parts.describe(names.get(entry.author())) : names.getOrDefault(entry.author(), author),
+            entry.value(),
+            kind
+        };
+        rows.add(Arrays.copyOf(cells, columns().size()));
     }
 
     /** How many values are missing without an erasure. */
@@ -114,13 +147,54 @@ public record EvidenceRows(Evidence evidence) {
                 + Text.printable(selection.table().toString());
     }
 
+    private List<String> describe(Answer answer) throws IOException {
+        List<AnswerRow> rows = AnswerRow.of(answer);
+        List<String> lines = new ArrayList<>(List.of("Question:  " + QuestionOptions.written(answer.question())));
+        if (hasPeriod()) {
+            DiffTotals totals = AnswerRow.totals(rows, "");
+            String counts = Stream.of(RecordChange.Kind.values())
+                    .filter(kind -> totals.count(kind) > 0)
+                    .map(kind -> CountFormat.format(totals.count(kind)) + " " + kind)
+                    .collect(Collectors.joining(", "));
+            lines.add("Answer:    " + (rows.isEmpty() ? "no change" : counts) + " after block "
+                    + answer.cut(Answer.Period::start) + ", up to block " + answer.cut(Answer.Period::end));
+        } else {
+            lines.add("Answer:    " + CountFormat.format(rows.size(), "record") + " after block "
+                    + answer.cut(Answer.Period::end));
+        }
+        try {
+            DiffTotals totals = AnswerRow.totals(rows, answer.question().sum());
+            totals.sums().forEach(sum -> lines.add("Sum:       " + describe(sum, totals.currencies())));
+        } catch (IllegalArgumentException e) {
+            lines.add("Sum:       not computed: " + Text.printable(String.valueOf(e.getMessage())));
+        }
+        lines.add("Selection: " + answer.sentence());
+        return lines;
+    }
+
+    private String describe(DiffTotals.Sum sum, List<String> currencies) {
+        String after = sum.after().toPlainString();
+        return Text.printable(sum.field() + ": "
+                + (hasPeriod()
+                        ? sum.before().toPlainString() + " before, " + after + " after, difference "
+                                + sum.after().subtract(sum.before()).toPlainString()
+                        : after)
+                + (sum.unreadable() == 0 ? "" : "; without " + CountFormat.format(sum.unreadable(), "unreadable value"))
+                + (currencies.size() > 1 ? "; it may mix the currencies " + String.join(", ", currencies) : ""));
+    }
+
     /** What is proved and what is not, and by whom. */
-    public List<String> details() {
+    public List<String> details() throws IOException {
         List<String> lines = new ArrayList<>();
-        lines.add(
-                evidence.complete()
-                        ? "Complete:  proved. No record and no entry is missing"
-                        : "Complete:  NOT proved, because the file has no such proof. Only the seal says so");
+        Answer answer = evidence.answer();
+        if (answer != null) {
+            lines.addAll(describe(answer));
+        } else {
+            lines.add(
+                    evidence.complete()
+                            ? "Complete:  proved. No record and no entry is missing"
+                            : "Complete:  NOT proved, because the file has no such proof. Only the seal says so");
+        }
         if (!evidence.parts().get(0).beginning().values()) {
             lines.add("Values:    withheld. The seal says that the maker of the file may only audit");
         } else if (withheld() > 0) {

@@ -8,7 +8,29 @@ import java.util.regex.Pattern;
 
 /** The kinds of files that {@code check} reads, each with the options that apply to it. */
 public enum ProofKind {
-    EVIDENCE("an evidence file", "<", "--checkpoint", "--consistency", "--witnesses", "--stamp-ca"),
+    EVIDENCE(
+            "an evidence file",
+            "<",
+            "--checkpoint",
+            "--consistency",
+            "--witnesses",
+            "--stamp-ca",
+            "--table",
+            "--get",
+            "--prefix",
+            "--key-encoding",
+            "--from",
+            "--to",
+            "--at",
+            "--question",
+            "--where",
+            "--kind",
+            "--author",
+            "--changed-field",
+            "--reference",
+            "--key-contains",
+            "--order",
+            "--since-expired"),
     EXPORT("an export", "\\x1f|\\{\"format\":\"blockdb-proof-export\""),
     STATE(
             "a proof of state",

@@ -1,10 +1,17 @@
 package io.blockdb.cli.prove;
 
+import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.definitions.PreviousLedgers;
 import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.options.RemoteShards;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.service.Moment;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
@@ -23,6 +30,9 @@ import picocli.CommandLine.Option;
             "printed. Keep the note: 'verify --checkpoint' and 'prove-consistency --from' compare the ledger with",
             "it later. With shards, --ledger is needed.",
             "",
+            "Use --roots when the books close. It first records in the ledger how many entries each proved table",
+            "has, in all shards. Then 'evidence --from' can prove that it shows every later write.",
+            "",
             "--previous prints what 'import --definitions' has recorded: the last checkpoint of the database that",
             "this one continues. If that had shards, there is one for each, and --ledger chooses among them.",
             "",
@@ -40,12 +50,18 @@ public final class CheckpointCommand extends BaseCommand {
     @Option(names = "--previous", description = "Print the last checkpoint of the database that this one continues.")
     private boolean previous;
 
+    @Option(names = "--roots", description = "First write the root of each proved table that you may see.")
+    private boolean roots;
+
     @Override
     public Integer call() throws IOException {
         if (previous) {
             return printPrevious();
         }
         DatabaseProvider source = ledger.one(database());
+        if (roots) {
+            writeRoots();
+        }
         Checkpoint checkpoint = endorsed.wanted().any()
                 ? endorsed.checkpoint(source)
                 : new SigningSource(source, messages()).checkpoint();
@@ -53,8 +69,40 @@ public final class CheckpointCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
+    private void writeRoots() throws IOException {
+        RemoteShards shards = RemoteShards.of(database());
+        List<ProofCalls> ledgers = shards == null
+                ? List.of(ProofCalls.USUAL)
+                : shards.layout().ledgers().stream()
+                        .map(id -> new ProofCalls(id, false))
+                        .toList();
+        String done = database().signing(db -> {
+            List<TableName> tables = db.now().tables(false).stream()
+                    .filter(Moment.Table::proved)
+                    .map(table -> table.info().name())
+                    .toList();
+            if (tables.isEmpty()) {
+                throw new UsageException(
+                        "--roots: no table that you may see is proved. Run 'table alter TABLE --proved' first");
+            }
+            for (TableName table : tables) {
+                db.buildProofs(table, (read, total) -> {});
+                if (db instanceof RemoteDatabase server) {
+                    // A server writes the root for any proof about the present.
+                    for (ProofCalls calls : ledgers) {
+                        server.execute(calls.state(StateQuestion.prefix(table, new byte[1]), 1));
+                    }
+                }
+            }
+            return "the roots of " + CountFormat.format(tables.size(), "proved table")
+                    + " are in the ledger, which now ends with block "
+                    + db.now().cut();
+        });
+        messages().note(done);
+    }
+
     private int printPrevious() throws IOException {
-        if (endorsed.wanted().any()) {
+        if (endorsed.wanted().any() || roots) {
             throw new UsageException("--previous prints a checkpoint as it was recorded: it takes only --ledger");
         }
         List<Checkpoint> all = database().reading(PreviousLedgers::checkpoints);

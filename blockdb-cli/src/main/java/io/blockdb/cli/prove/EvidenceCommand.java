@@ -5,6 +5,8 @@ import io.blockdb.cli.backend.DatabaseProvider;
 import io.blockdb.cli.backend.EmbeddedDatabase;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.check.EvidenceRows;
+import io.blockdb.cli.check.QuestionOptions;
+import io.blockdb.cli.options.AtOption;
 import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.Confirmation;
 import io.blockdb.cli.options.PeriodOptions;
@@ -12,10 +14,14 @@ import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.client.AsOf;
+import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.evidence.Answer;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.RevealedKey;
 import io.blockdb.io.AtomicOutputFile;
@@ -30,7 +36,9 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,18 +51,23 @@ import picocli.CommandLine.Parameters;
         description = "Write a report of records and their histories that checks itself.",
         footer = {
             "",
-            "The HTML file has the records, every entry, the proofs, the anchors and a verifier. It opens",
-            "offline. Give a KEY, a --prefix, or only a --table. Of a proved table it also proves that nothing",
-            "is missing. That proof shows the keys of some other records, and the command lists them. The file",
-            "holds up to 16 MiB. 'check' checks it with a key from elsewhere. The file needs a new",
-            "signature, so a directory is opened for writing; while a server has it, use --url.",
-            "With --from or --to, the file has the records that changed in that period, and all others with",
-            "their common prefix. If there are such others, the command asks first. Exit code 1: no file.",
+            "The HTML file has the records, the proofs, the anchors and a verifier. It opens offline, and holds",
+            "up to 16 MiB. 'check' checks it with a key from elsewhere. The file needs a new signature, so a",
+            "directory is opened for writing; while a server has it, use --url.",
+            "",
+            "With a period or a filter, the file records the question and has only its answer. The question is",
+            "'diff' with --from or --to, 'log' with --reference or --key-contains, and otherwise 'find'. The",
+            "output says whether the selection is proved, counted by the signers, or the server's word.",
+            "With only a KEY, a --prefix or a --table, the file has whole histories.",
+            "",
+            "The proofs of a proved table show the keys of some other records, and the command lists them.",
+            "Exit code 1: no file was written.",
             "",
             "Examples:",
+            "  blockdb-cli evidence --table payments --from 2026-03-31 --sum total --output late.html",
+            "  blockdb-cli evidence --table payments --where 'total > 900' --output large.html",
             "  blockdb-cli evidence invoice-17 --output invoice-17.html",
-            "  blockdb-cli evidence --table payments --prefix 2026-03/ --output march.html",
-            "  blockdb-cli evidence --table payments --from 2026-03-31 --output late.html"
+            "  blockdb-cli evidence --table payments --prefix 2026-03/ --output march.html"
         })
 public final class EvidenceCommand extends BaseCommand {
     @Parameters(index = "0", arity = "0..1", paramLabel = "KEY", description = "The key of one record.")
@@ -80,7 +93,37 @@ public final class EvidenceCommand extends BaseCommand {
     @Mixin
     private PeriodOptions period;
 
-    @Option(names = "--yes", description = "Do not ask if the file covers records that did not change in the period.")
+    @Option(
+            names = "--at",
+            paramLabel = "MOMENT",
+            converter = AtOption.Converter.class,
+            description = "The moment of 'find'; default: now.")
+    private @Nullable AtOption at;
+
+    @Mixin
+    private QuestionOptions filters;
+
+    @Option(names = "--sum", paramLabel = "FIELDS", description = "The fields that the answer adds up.")
+    private String sum = "";
+
+    @Option(
+            names = "--group-by",
+            paramLabel = "FIELDS",
+            description = "The fields by which the page groups the sums of 'find'.")
+    private String groupBy = "";
+
+    @Option(names = "--allow-empty", description = "Write the file also if the answer has no record.")
+    private boolean allowEmpty;
+
+    @Option(
+            names = "--format",
+            paramLabel = "2",
+            description = "For checkers of release 0.3.0: cover a period by the whole histories of a prefix.")
+    private @Nullable Integer format;
+
+    @Option(
+            names = "--yes",
+            description = "With --format 2: do not ask if the file covers records that did not change.")
     private boolean yes;
 
     @Option(
@@ -94,8 +137,94 @@ public final class EvidenceCommand extends BaseCommand {
     public Integer call() throws IOException {
         EvidenceSelection asked = selection();
         ReceiptFile.check("--output", file);
+        boolean needsQuestion =
+                filters.given() || at != null || !sum.isEmpty() || !groupBy.isEmpty() || (allowEmpty && period.given());
+        if (format != null && (format != 2 || needsQuestion)) {
+            throw new UsageException(
+                    "--format takes only 2, and such a file has only a KEY or --prefix, --from and --to: leave out --format");
+        }
+        AsOf start = period.start(messages());
+        // A period that begins now is empty, which needs no question.
+        if (needsQuestion || (format == null && period.given() && !AsOf.NOW.equals(start))) {
+            try {
+                return writeAnswer(filters.question(
+                        asked,
+                        start == null ? null : start.point(),
+                        period.given() ? period.end().point() : null,
+                        at == null ? null : AtOption.asOf(at).point(),
+                        Map.of("sum", sum, "group_by", groupBy)));
+            } catch (NoSuchMomentException e) {
+                throw new UsageException((at == null ? "--from or --to: " : "--at: ") + e.getMessage());
+            } catch (CallException e) {
+                ApiProblem problem = e.problem();
+                if (problem != null && problem.isMissingMoment()) {
+                    throw new UsageException((at == null ? "--from or --to: " : "--at: ") + problem.message());
+                }
+                if (problem == null || !problem.isUnknownRoute()) {
+                    throw e;
+                }
+                if (needsQuestion) {
+                    throw new IOException(
+                            "the server is too old to record a question: upgrade it, or ask only with a KEY or --prefix, --from and --to",
+                            e);
+                }
+                messages().note("the server is too old to record a question, so the file has whole histories");
+            }
+        }
+        return writeHistories(asked, start);
+    }
+
+    private int writeAnswer(EvidenceQuestion question) throws IOException {
         DatabaseProvider source = database();
-        ChangedRecords changed = period.given() ? source.reading(db -> changed(db, asked)) : null;
+        byte[] bytes = source.signing(db -> {
+            UnknownTable.refuse(db, question.table());
+            return db instanceof RemoteDatabase server
+                    ? server.execute(ProofCalls.evidence(question.table(), parameters(question), !withoutCompleteness))
+                    : embedded(db).evidence(Objects.requireNonNull(source.directory()), question, !withoutCompleteness);
+        });
+        Evidence evidence = checked(bytes, question.wholeTable(), question);
+        if (evidence.revisions().isEmpty() && !allowEmpty) {
+            messages()
+                    .note("the answer has no record, so no file was written. For evidence of that, add --allow-empty");
+            return ExitCode.NO;
+        }
+        save(bytes, evidence);
+        Answer answer = Objects.requireNonNull(evidence.answer());
+        if (answer.verdict() == Answer.Verdict.COUNTED) {
+            messages()
+                    .note(
+                            answer.periods().stream().allMatch(each -> each.roots() != null)
+                                    ? "the table has no roots at the ends of this period. The nearest period that can be proved is --from "
+                                            + answer.cut(each -> Objects.requireNonNull(each.roots())
+                                                    .start()) + " --to "
+                                            + answer.cut(each -> Objects.requireNonNull(each.roots())
+                                                    .end())
+                                            + ". Next time, run 'checkpoint --roots' when the books close"
+                                    : "a proof needs a proved table, and 'checkpoint --roots' at both ends of the period");
+        }
+        return ExitCode.DONE;
+    }
+
+    private static Map<String, @Nullable String> parameters(EvidenceQuestion question) {
+        Map<String, @Nullable String> all = new TreeMap<>(question.parameters());
+        all.put("question", question.kind().toString());
+        all.put("from", EvidenceQuestion.point(question.from()).text());
+        all.put(
+                question.kind() == EvidenceQuestion.Kind.FIND ? "at" : "to",
+                EvidenceQuestion.point(question.to()).text());
+        return all;
+    }
+
+    private static EmbeddedDatabase embedded(Database db) {
+        if (db instanceof EmbeddedDatabase directory) {
+            return directory;
+        }
+        throw new UsageException("evidence does not work in a transaction: commit or roll back first");
+    }
+
+    private int writeHistories(EvidenceSelection asked, @Nullable AsOf start) throws IOException {
+        DatabaseProvider source = database();
+        ChangedRecords changed = period.given() ? source.reading(db -> changed(db, asked, start)) : null;
         if (changed != null && changed.count() == 0) {
             messages().note("no such record has changed in this period, so no file was written");
             return ExitCode.NO;
@@ -106,17 +235,22 @@ public final class EvidenceCommand extends BaseCommand {
                 return server.execute(ProofCalls.evidence(
                         selection.table(), selection.oneKey(), selection.key(), !withoutCompleteness));
             }
-            if (db instanceof EmbeddedDatabase embedded) {
-                return embedded.evidence(Objects.requireNonNull(source.directory()), selection, !withoutCompleteness);
-            }
-            throw new UsageException("evidence does not work in a transaction: commit or roll back first");
+            return embedded(db).evidence(Objects.requireNonNull(source.directory()), selection, !withoutCompleteness);
         });
-        Evidence evidence = checked(bytes, selection);
-        EvidenceRows made = new EvidenceRows(evidence);
-        if (changed != null && !confirmed(made, changed.count())) {
+        Evidence evidence = checked(bytes, selection, null);
+        if (changed != null && !confirmed(new EvidenceRows(evidence), changed.count())) {
             messages().note("no file was written");
             return ExitCode.NO;
         }
+        save(bytes, evidence);
+        if (changed != null) {
+            out().line("The choice of records is not proved: the file says nothing about changes of other records.");
+        }
+        return ExitCode.DONE;
+    }
+
+    private void save(byte[] bytes, Evidence evidence) throws IOException {
+        EvidenceRows made = new EvidenceRows(evidence);
         AtomicOutputFile.write(file, bytes);
         out().line("Wrote " + Text.printable(file.toString()) + " (" + Sizes.format(bytes.length) + "): "
                 + made.contents());
@@ -124,11 +258,9 @@ public final class EvidenceCommand extends BaseCommand {
             out().line("  " + line);
         }
         printRevealed(evidence.revealedKeys());
-        return ExitCode.DONE;
     }
 
-    private ChangedRecords changed(Database db, EvidenceSelection within) throws IOException {
-        AsOf start = period.start(messages());
+    private ChangedRecords changed(Database db, EvidenceSelection within, @Nullable AsOf start) throws IOException {
         try {
             ChangedRecords changed = ChangedRecords.find(
                     within,
@@ -180,13 +312,24 @@ public final class EvidenceCommand extends BaseCommand {
         }
     }
 
+    private static boolean hasCompleteness(Evidence.Part part) {
+        Answer.Period period = part.period();
+        return period == null
+                ? part.complete()
+                : period.count() != null
+                        || period.roots() != null
+                        || !part.shownKeys().isEmpty();
+    }
+
     /** Nobody should learn in court that the file was broken from the start. */
-    private Evidence checked(byte[] bytes, EvidenceSelection selection) throws IOException {
+    private Evidence checked(byte[] bytes, EvidenceSelection selection, @Nullable EvidenceQuestion question)
+            throws IOException {
         try {
             EvidencePage.ParsedPage opened = EvidencePage.open(bytes);
             Evidence evidence = EvidenceChecker.checkWithOwnKeys(opened.data());
             if (!evidence.selection().isSame(selection)
-                    || (withoutCompleteness && evidence.parts().stream().anyMatch(Evidence.Part::complete))
+                    || !Objects.equals(evidence.parts().get(0).beginning().question(), question)
+                    || (withoutCompleteness && evidence.parts().stream().anyMatch(EvidenceCommand::hasCompleteness))
                     || !opened.page().equals(evidence.parts().get(0).beginning().page())) {
                 throw new IOException("the answer is not the evidence file that was asked for; nothing was written");
             }

@@ -66,6 +66,7 @@ import picocli.CommandLine.Option;
             "Examples:",
             "  blockdb-cli verify",
             "  blockdb-cli verify --checkpoint remembered.note --verifier-key \"$(cat blockdb.vkey)\"",
+            "  blockdb-cli verify --evidence late.html",
             "  blockdb-cli verify --quick",
             "  blockdb-cli verify --from 1000",
             "  blockdb-cli verify --table orders --key order-17",
@@ -138,6 +139,13 @@ public final class VerifyCommand extends SentenceCommand {
             description = "Where to build the runs of proved tables again; default: the system's temporary directory.")
     private @Nullable Path tempDirectory;
 
+    @Option(
+            names = "--evidence",
+            paramLabel = "FILE",
+            description = "Compare the ledger with the evidence of a period, and count its writes again.")
+    private @Nullable String evidence;
+
+    private @Nullable EvidenceRecount recount;
     private boolean announced;
 
     @Override
@@ -145,6 +153,11 @@ public final class VerifyCommand extends SentenceCommand {
         OutputFormat format = format();
         announced = format != OutputFormat.TABLE;
         checkRepair();
+        if (evidence != null && (repair || from > 0 || quick || table != null || key != null)) {
+            throw new UsageException(
+                    "--evidence needs the whole database as it is: leave out --repair, and the options that verify a part");
+        }
+        recount = evidence == null ? null : EvidenceRecount.read(session(), evidence);
         VerifyScope scope = scope();
         Verification found = verifyAll(scope);
         VerifyReport report = found.total();
@@ -160,6 +173,9 @@ public final class VerifyCommand extends SentenceCommand {
         KeyList list = TrustedKeys.list("--verifier-key", verifierKeys);
         if (list != null && report.valid()) {
             report = new KeyListCheck(new LedgerRoots(root(), database())).addTo(report, list, scope.claims());
+        }
+        if (recount != null && report.valid()) {
+            report = recount.addTo(report, new LedgerRoots(root(), database()));
         }
         boolean valid = report.valid();
         if (format == OutputFormat.JSON) {
@@ -303,10 +319,10 @@ public final class VerifyCommand extends SentenceCommand {
 
     private List<RootClaim> claims() throws IOException {
         List<VerifierKey> keys = TrustedKeys.parse("--verifier-key", verifierKeys);
-        if (checkpoints.isEmpty() && !keys.isEmpty()) {
+        if (checkpoints.isEmpty() && recount == null && !keys.isEmpty()) {
             throw new UsageException("--verifier-key needs --checkpoint");
         }
-        List<RootClaim> claims = new ArrayList<>();
+        List<RootClaim> claims = new ArrayList<>(recount == null ? List.of() : recount.claims(keys));
         for (Path file : checkpoints) {
             if (Files.size(file) > CHECKPOINT_LENGTH_MAX) {
                 throw new UsageException(

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -128,6 +129,17 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
                 .with("table", table)
                 .with(oneKey ? "key" : "prefix", key)
                 .with("without_completeness", complete ? null : "true");
+        return ApiCall.of(
+                request.accepting("text/html, application/problem+json").slow(), ApiResponse::body);
+    }
+
+    /** The evidence file that answers a question. Keys among its parameters are in base64. */
+    public static ApiCall<byte[]> evidence(TableName table, Map<String, @Nullable String> question, boolean complete) {
+        ApiRequest request = new ApiRequest("POST", "/api/v1/evidence", null, ApiRequest.Idempotency.READ)
+                .with("encoding", "base64")
+                .with("table", table)
+                .with("without_completeness", !complete);
+        question.forEach(request::with);
         return ApiCall.of(
                 request.accepting("text/html, application/problem+json").slow(), ApiResponse::body);
     }

@@ -2,12 +2,17 @@ package io.blockdb.server.proofs;
 
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.base.Hash;
+import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
+import io.blockdb.evidence.AnswerRequest;
+import io.blockdb.evidence.AnswerWriter;
 import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceRights;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
 import io.blockdb.raft.ShardService;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
@@ -25,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +59,9 @@ public final class EvidenceFiles {
         byte[] partWithoutCompleteness(
                 EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
                 throws IOException;
+
+        /** As {@link AnswerWriter#write}. A member of release 0.3.0 refuses the call. */
+        byte[] answer(AnswerRequest request, int bytesMax) throws IOException;
     }
 
     EvidenceFiles(Node node, AnchorScheduler anchors) {
@@ -74,18 +83,61 @@ public final class EvidenceFiles {
         } else {
             guard.logRead("evidence", selection.table(), KeyRange.prefix(selection.key()));
         }
-        EvidencePage page = EvidencePage.current();
-        String hash = page.hash().toString();
+        String hash = EvidencePage.current().hash().toString();
         long made = node.database().snapshot().timeMicros();
         int only = selection.oneKey() ? guard.store().shardOf(selection.table(), selection.key()) : -1;
+        return collect(
+                guard,
+                selection,
+                rights,
+                only,
+                left -> holder -> complete
+                        ? holder.part(selection, rights, hash, made, left)
+                        : holder.partWithoutCompleteness(selection, rights, hash, made, left));
+    }
+
+    /**
+     * The file that answers a question, with as much as the caller may see.
+     *
+     * @param complete whether it gets the count, the roots and the proofs of state
+     */
+    public byte[] answer(AccessGuard guard, EvidenceQuestion question, boolean complete) throws IOException {
+        Caller caller = guard.now();
+        EvidenceRights rights = visibility(caller, question.wholeTable());
+        if (question.readsValues()) {
+            caller.requireRead(question.table());
+        }
+        guard.logRead("evidence", question.table(), question.range());
+        long made = node.database().snapshot().timeMicros();
+        AnswerRequest request = AnswerRequest.of(node.store(), question, rights, made, complete);
+        try {
+            return collect(guard, question.wholeTable(), rights, -1, left -> holder -> holder.answer(request, left));
+        } catch (NotServedException e) {
+            throw new NotServedException(
+                    e.getMessage()
+                            + ". If its members still run release 0.3.0, upgrade one of them, or use 'blockdb-cli evidence --format 2'");
+        }
+    }
+
+    /**
+     * Has the parts written, and puts the page around them.
+     *
+     * @param only the shard of the only part, or -1 for all
+     * @param calls gives the call for a part of at most so many bytes
+     */
+    private byte[] collect(
+            AccessGuard guard,
+            EvidenceSelection selection,
+            EvidenceRights rights,
+            int only,
+            IntFunction<ShardService.Call<PartWriter, byte[]>> calls)
+            throws IOException {
         List<byte[]> parts = new ArrayList<>();
         for (int shard = 0; shard < guard.store().ledgers().size(); shard++) {
             if (only < 0 || only == shard) {
                 int left = EvidenceWriter.BYTES_MAX
                         - parts.stream().mapToInt(part -> part.length).sum();
-                ShardService.Call<PartWriter, byte[]> write = holder -> complete
-                        ? holder.part(selection, rights, hash, made, left)
-                        : holder.partWithoutCompleteness(selection, rights, hash, made, left);
+                ShardService.Call<PartWriter, byte[]> write = calls.apply(left);
                 parts.add(
                         holders == null
                                 ? write.on(new LocalPartWriter(0))
@@ -95,7 +147,7 @@ public final class EvidenceFiles {
         if (!rights.equals(visibility(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), selection))) {
             throw new ForbiddenException("your rights have changed while the file was made: ask again");
         }
-        return page.around(parts);
+        return EvidencePage.current().around(parts);
     }
 
     /** An auditor who may not read the table gets the file without values. */
@@ -104,6 +156,11 @@ public final class EvidenceFiles {
             caller.requireRead(selection.table());
         }
         return new EvidenceRights(caller.mayRead(selection.table()), caller.mayAudit(), caller.id());
+    }
+
+    /** Writes the part of a replica that has every acknowledged write. */
+    private interface Writing {
+        byte[] part(Node ledger, List<AnchoredCheckpoint> anchored) throws IOException;
     }
 
     private final class LocalPartWriter implements PartWriter {
@@ -126,6 +183,14 @@ public final class EvidenceFiles {
             return write(selection, rights, page, made, bytesMax, false);
         }
 
+        @Override
+        public byte[] answer(AnswerRequest request, int bytesMax) throws IOException {
+            return inTurn(
+                    request.question().table(),
+                    (ledger, anchored) -> new AnswerWriter(ledger, ledger::cosigned, request, bytesMax)
+                            .write(ledger::cosignedCheckpoint, anchored));
+        }
+
         private byte[] write(
                 EvidenceSelection selection,
                 EvidenceRights rights,
@@ -134,13 +199,19 @@ public final class EvidenceFiles {
                 int bytesMax,
                 boolean complete)
                 throws IOException {
+            return inTurn(
+                    selection.table(),
+                    (ledger, anchored) -> new EvidenceWriter(ledger, ledger::cosigned, selection, rights, bytesMax)
+                            .write(ledger.cosignedCheckpoint(), anchored, Hash.parse(page), made, complete));
+        }
+
+        private byte[] inTurn(TableName table, Writing writing) throws IOException {
             awaitTurn();
             try {
                 Node ledger = node.ledger(shard);
                 List<AnchoredCheckpoint> anchored = anchors.newest(shard);
-                new LedgerProver(ledger, node.shards(), true).awaitEntries(selection.table());
-                return new EvidenceWriter(ledger, ledger::cosigned, selection, rights, bytesMax)
-                        .write(ledger.cosignedCheckpoint(), anchored, Hash.parse(page), made, complete);
+                new LedgerProver(ledger, node.shards(), true).awaitEntries(table);
+                return writing.part(ledger, anchored);
             } finally {
                 turn.release();
             }

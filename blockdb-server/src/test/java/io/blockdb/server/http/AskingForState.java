@@ -20,6 +20,13 @@ record AskingForState(Asking asking) {
         asking.request("evidence").with("table", "titles").expect(200);
         asking.request("evidence").with("table", "nowhere").expect(404);
         asking.request("evidence").with("key", "a").with("prefix", "b").expect(400);
+        asking.request("evidenceOfQuestion").with("table", "titles").expect(200);
+        asking.request("evidenceOfQuestion").with("table", "nowhere").expect(404);
+    }
+
+    static void withoutKey(Asking asking) throws IOException {
+        asking.request("evidence").expect(409);
+        asking.request("evidenceOfQuestion").expect(409);
     }
 
     /** Each character of these values takes six bytes in the file. */
@@ -31,5 +38,6 @@ record AskingForState(Asking asking) {
                     .expect(201);
         }
         asking.request("evidence").with("table", "titles").expect(413);
+        asking.request("evidenceOfQuestion").with("table", "titles").expect(413);
     }
 }

@@ -33,7 +33,10 @@ class EvidenceRouteTest {
     private Path temp;
 
     private static String data(RunningServer server, String query, String... headers) throws Exception {
-        RunningServer.Answer answer = server.get(PATH + query, headers);
+        return data(server.get(PATH + query, headers));
+    }
+
+    private static String data(RunningServer.Answer answer) throws Exception {
         assertEquals(200, answer.status(), answer::toString);
         assertTrue(answer.header("Content-Disposition").startsWith("attachment"));
         return EvidencePage.open(answer.body().getBytes(UTF_8)).data();
@@ -49,6 +52,10 @@ class EvidenceRouteTest {
         Evidence evidence = EvidenceChecker.check(data, signers, threshold);
         assertEquals(revisions, evidence.revisions().size());
 
+        String answer = data(server.post(PATH + table + "&question=log&kind=added,changed,deleted", ""));
+        String verdict =
+                EvidenceChecker.check(answer, signers, threshold).answer().sentence();
+        assertTrue(verdict.startsWith("All " + revisions + " writes"), verdict);
         String first = data.substring(0, data.lastIndexOf("{\"evidence\""));
         String later = data(server, table);
         for (String changed : List.of(first, first + later.substring(later.lastIndexOf("{\"evidence\"")))) {
@@ -98,12 +105,38 @@ class EvidenceRouteTest {
                         evidence.revisions().get(0).erasure().value() != null);
             }
         }
+        questionsShowNoMore(server, as);
         String without = data(server, "t&without_completeness=true", as.reader);
         assertEquals(2, EvidenceChecker.checkWithOwnKeys(without).revisions().size());
         assertFalse(without.contains("{\"state\""));
         assertEquals(403, server.get(PATH + "t", as.stranger).status());
         assertEquals(403, server.get(PATH + "nowhere", as.stranger).status());
         assertEquals(400, server.get(PATH + "_credentials", as.admin).status());
+    }
+
+    private static void questionsShowNoMore(RunningServer server, Callers as) throws Exception {
+        for (String caller : List.of(as.admin, as.auditor, as.reader)) {
+            String data = data(server.post(PATH + "t&question=log", "", caller));
+            assertTrue(EvidenceChecker.checkWithOwnKeys(data).complete());
+            assertEquals(!caller.equals(as.auditor), data.contains("120 EUR"));
+            assertEquals(!caller.equals(as.reader), data.contains("the-admin"));
+        }
+        for (String question : List.of("find", "diff&where=a%3D1", "log&changed_field=a", "diff&sum=a")) {
+            assertEquals(
+                    403,
+                    server.post(PATH + "t&question=" + question, "", as.auditor).status());
+        }
+        // A reader cannot look the name up, so its file would clear the admin.
+        String byAdmin = PATH + "t&question=diff&author=the-admin";
+        assertEquals(
+                2,
+                EvidenceChecker.checkWithOwnKeys(data(server.post(byAdmin, "", as.auditor)))
+                        .revisions()
+                        .size());
+        assertEquals(400, server.post(byAdmin, "", as.reader).status());
+        assertEquals(
+                403,
+                server.post(PATH + "nowhere&question=diff", "", as.stranger).status());
     }
 
     @Test

@@ -496,7 +496,7 @@ class OpenApiAnswersTest {
             Answer put = ask("put").body("{\"key\":\"later\",\"value\":\"\"}").expect(201);
             ask("get").with("key", "later").with("receipt", true).expect(409);
             ask("receipt").with("key", "later").expect(409);
-            ask("evidence").expect(409);
+            AskingForState.withoutKey(asking);
             ask("receiptBySequence")
                     .with("sequence", put.field("sequence_number"))
                     .expect(409);

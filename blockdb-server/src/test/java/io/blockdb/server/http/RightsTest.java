@@ -122,6 +122,7 @@ class RightsTest {
                     rows(PROVES, "GET /api/v1/ledger/moment?table=t", "GET /api/v1/diff?table=t"),
                     rows(PROVES, "GET /api/v1/state/key/<key>?table=t", "GET /api/v1/state/history/<key>?table=t"),
                     rows(PROVES, "GET /api/v1/state/scan?table=t", "GET /api/v1/evidence?table=t"),
+                    rows(PROVES, "POST /api/v1/evidence?table=t&question=diff"),
                     rows(PROVES, "GET /api/v1/watch?table=t", "GET /{table}/subscribe/<key>"),
                     rows(WRITES, "DELETE /api/v1/keys/<key>?table=t", "DELETE /{table}/key/<key>"),
                     rows(WRITES, "POST /api/v1/put " + PUT, "POST /api/v1/batch {\"operations\":[" + PUT + "]}"),

@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceRights;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
@@ -15,10 +16,14 @@ import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.proofs.EvidenceFiles;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Serves evidence files.
@@ -28,7 +33,8 @@ import java.util.List;
 record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, "/api/v1/evidence", RouteAccess.READ, List.of("text/html"), this::file));
+                new Route(HandlerType.GET, "/api/v1/evidence", RouteAccess.READ, List.of("text/html"), this::file),
+                new Route(HandlerType.POST, "/api/v1/evidence", RouteAccess.READ, List.of("text/html"), this::answer));
     }
 
     private static EvidenceSelection selection(Context ctx) {
@@ -43,10 +49,51 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
         return new EvidenceSelection(HttpArguments.table(ctx), key != null, bytes);
     }
 
+    private static EvidenceQuestion question(Context ctx, LedgerTarget all) throws IOException {
+        EvidenceQuestion.Kind kind =
+                FindResource.read("question", ctx.queryParam("question"), EvidenceQuestion.Kind::parse);
+        boolean finds = kind == EvidenceQuestion.Kind.FIND;
+        if (ctx.queryParam(finds ? "to" : "at") != null) {
+            throw HttpProblem.invalid("the question find takes at, and the others take from and to");
+        }
+        Map<String, String> texts = new HashMap<>();
+        for (String name : EvidenceQuestion.PARAMETERS.keySet()) {
+            String text = ctx.queryParam(name);
+            if (text != null) {
+                texts.put(
+                        name,
+                        EvidenceQuestion.KEY_FILTERS.contains(name)
+                                ? Base64.getEncoder()
+                                        .encodeToString(
+                                                HttpArguments.encoding(ctx).decode(name, text))
+                                : text);
+            }
+        }
+        texts.put("since_expired", HttpArguments.flag(ctx, "since_expired") ? "true" : "");
+        return EvidenceQuestion.of(
+                HttpArguments.table(ctx),
+                kind,
+                ctx.queryParam("from") == null ? null : SnapshotRead.point(ctx, "from", all, false),
+                SnapshotRead.point(ctx, finds ? "at" : "to", all, false),
+                texts);
+    }
+
+    private void answer(Context ctx) throws IOException {
+        boolean complete = !HttpArguments.flag(ctx, "without_completeness");
+        LedgerTarget all = new LedgerTarget(HttpArguments.guard(ctx), 0, true);
+        EvidenceQuestion question = question(ctx, all);
+        send(ctx, all, question.wholeTable(), () -> files.answer(all.guard(), question, complete));
+    }
+
     private void file(Context ctx) throws IOException {
         EvidenceSelection selection = selection(ctx);
         boolean complete = !HttpArguments.flag(ctx, "without_completeness");
         LedgerTarget all = new LedgerTarget(HttpArguments.guard(ctx), 0, true);
+        send(ctx, all, selection, () -> files.make(all.guard(), selection, complete));
+    }
+
+    private void send(Context ctx, LedgerTarget all, EvidenceSelection selection, Task<byte[]> file)
+            throws IOException {
         reading.at(ctx, all, ReadPoint.NOW, now -> {
             // Somebody without rights must not learn which tables exist.
             EvidenceRights unused = EvidenceFiles.visibility(all.guard().now(), selection);
@@ -58,7 +105,7 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
                                 + InputSanitizer.text(selection.table().toString()) + "'");
             }
             RequestMemory.of(ctx).countValue(EvidenceWriter.BYTES_MAX);
-            HttpReplies.bytes(ctx, StaticFile.HTML, files.make(all.guard(), selection, complete));
+            HttpReplies.bytes(ctx, StaticFile.HTML, file.run());
             ctx.header("Content-Disposition", "attachment; filename=\"evidence.html\"");
         });
     }

@@ -1,0 +1,132 @@
+package io.blockdb.cli.check;
+
+import io.blockdb.evidence.EvidenceQuestion;
+import io.blockdb.evidence.EvidenceSelection;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options with which {@code evidence} and {@code check} ask a question. Each has its own for moments and keys. */
+public final class QuestionOptions {
+    @Option(
+            names = "--question",
+            paramLabel = "LIST",
+            description = "The list of an evidence file: diff, log or find; default: what the other options need.")
+    private @Nullable String list;
+
+    @Option(names = "--where", paramLabel = "CONDITIONS", description = "Only such values, as for 'find' and 'diff'.")
+    private @Nullable String where;
+
+    @Option(names = "--kind", paramLabel = "KIND", split = ",", description = "Only such changes, as for 'diff'.")
+    private @Nullable List<String> kinds;
+
+    @Option(names = "--author", paramLabel = "NAME", description = "Only changes by this author, as for 'diff'.")
+    private @Nullable String author;
+
+    @Option(names = "--changed-field", paramLabel = "FIELD", description = "Only changes of this field, as for 'diff'.")
+    private @Nullable String changedField;
+
+    @Option(names = "--reference", paramLabel = "TEXT", description = "Only writes under this reference, as for 'log'.")
+    private @Nullable String reference;
+
+    @Option(names = "--key-contains", paramLabel = "TEXT", description = "Only keys with this text, as for 'log'.")
+    private @Nullable String keyContains;
+
+    @Option(names = "--order", paramLabel = "FIELDS", description = "Sort by these fields, as for 'find'.")
+    private @Nullable String order;
+
+    @Option(names = "--since-expired", description = "With --at: also the entries that have expired since.")
+    private boolean sinceExpired;
+
+    private Map<String, String> filters() {
+        Map<String, String> filters = new HashMap<>();
+        filters.put("where", where);
+        filters.put("kind", kinds == null ? null : String.join(",", kinds));
+        filters.put("author", author);
+        filters.put("changed_field", changedField);
+        filters.put("reference", reference);
+        filters.put("key_contains", keyContains);
+        filters.put("order", order);
+        filters.put("since_expired", sinceExpired ? "true" : null);
+        filters.values().removeIf(Objects::isNull);
+        return filters;
+    }
+
+    /** Whether the command line has one of these options. */
+    public boolean given() {
+        return list != null || !filters().isEmpty();
+    }
+
+    /**
+     * The question of the command line. A moment is null if its option is missing.
+     *
+     * @param display the sum and the groups
+     */
+    public EvidenceQuestion question(
+            EvidenceSelection keys,
+            @Nullable ReadPoint from,
+            @Nullable ReadPoint to,
+            @Nullable ReadPoint at,
+            Map<String, String> display) {
+        Map<String, String> texts = filters();
+        texts.putAll(display);
+        texts.put(keys.oneKey() ? "key" : "prefix", Base64.getEncoder().encodeToString(keys.key()));
+        try {
+            EvidenceQuestion.Kind kind = kind(from != null || to != null);
+            if (kind == EvidenceQuestion.Kind.FIND ? from != null || to != null : at != null) {
+                throw new UsageException(
+                        "--at belongs to the question find, and --from and --to belong to diff and log");
+            }
+            return EvidenceQuestion.of(
+                    keys.table(), kind, from, at != null ? at : to != null ? to : ReadPoint.NOW, texts);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private EvidenceQuestion.Kind kind(boolean hasPeriod) {
+        if (list != null) {
+            return EvidenceQuestion.Kind.parse(list);
+        }
+        if (reference != null || keyContains != null) {
+            return EvidenceQuestion.Kind.LOG;
+        }
+        return hasPeriod || kinds != null || author != null || changedField != null
+                ? EvidenceQuestion.Kind.DIFF
+                : EvidenceQuestion.Kind.FIND;
+    }
+
+    /** A question as the command that lists its answer. */
+    static String written(EvidenceQuestion question) {
+        StringBuilder text = new StringBuilder(
+                question.kind() + " --table " + quoted(question.table().toString()));
+        if (question.from() != null) {
+            text.append(" --from ")
+                    .append(EvidenceQuestion.point(question.from()).text());
+        }
+        if (question.to() != null) {
+            text.append(question.kind() == EvidenceQuestion.Kind.FIND ? " --at " : " --to ")
+                    .append(EvidenceQuestion.point(question.to()).text());
+        }
+        for (EvidenceQuestion.Filter filter : question.filters()) {
+            text.append(" --").append(filter.name().replace('_', '-'));
+            if (EvidenceQuestion.KEY_FILTERS.contains(filter.name())) {
+                text.append(' ').append(quoted(Text.shown(Base64.getDecoder().decode(filter.text()))));
+            } else if (!filter.name().equals("since_expired")) {
+                text.append(' ').append(quoted(filter.text()));
+            }
+        }
+        return text.toString();
+    }
+
+    private static String quoted(String text) {
+        return text.matches("\\w[\\w,./-]*") ? text : "'" + Text.printable(text).replace("'", "'\\''") + "'";
+    }
+}

@@ -1,0 +1,281 @@
+package io.blockdb.cli;
+
+import static io.blockdb.testing.Await.await;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.db.Revision;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.testing.Seed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** From closing the books to the checked file, in a directory, on a server, and in a cluster with shards. */
+final class EvidenceQuestionTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final TableName PAY = TableName.of("pay");
+
+    @TempDir
+    private Path temp;
+
+    private String where = "-d ./db";
+
+    /** Runs a command. A word that begins with {@code ./} is in the test's folder. */
+    private CliHarness.Result run(int exit, String command) {
+        CliHarness.Result result = new CliHarness(temp)
+                .unset("BLOCKDB_DATA_DIR")
+                .set("HOME", temp.toString())
+                .run(Stream.of((where + " " + command).split(" +"))
+                        .map(word -> word.startsWith("./") ? temp.resolve(word).toString() : word.replace('\'', '"'))
+                        .toArray(String[]::new));
+        assertEquals(exit, result.exit(), () -> command + ": " + result.out() + result.err());
+        return result;
+    }
+
+    /** Asserts that the output or the messages have a pattern, and returns its last group. */
+    private static String assertSays(String pattern, CliHarness.Result result) {
+        Matcher found = Pattern.compile(pattern, Pattern.DOTALL).matcher(result.out() + result.err());
+        assertTrue(found.find(), () -> pattern + " is not in: " + result.out() + result.err());
+        return found.group(found.groupCount());
+    }
+
+    private CliHarness.Result evidence(int exit, String options) {
+        return run(exit, "evidence -t pay --output ./e.html " + options);
+    }
+
+    private CliHarness.Result check(int exit, String options) throws IOException {
+        Files.write(temp.resolve("keys"), run(0, "key").outBytes());
+        return run(exit, "check ./e.html --key ./keys " + options);
+    }
+
+    /** The data of the file, and all base64 in it decoded. */
+    private String decoded() throws Exception {
+        String data =
+                EvidencePage.open(Files.readAllBytes(temp.resolve("e.html"))).data();
+        return data
+                + Pattern.compile("\"([A-Za-z0-9+/]+=*)\"")
+                        .matcher(data)
+                        .results()
+                        .map(text -> text.group(1))
+                        .filter(text -> text.length() % 4 == 0)
+                        .map(text -> new String(Base64.getDecoder().decode(text), ISO_8859_1))
+                        .collect(Collectors.joining("\n"));
+    }
+
+    @Test
+    void inADirectory() throws Exception {
+        closeTheBooksAndAnswer(1);
+    }
+
+    @Test
+    void onAServer() throws Exception {
+        onServers(List.of("a"), 1);
+    }
+
+    @ParameterizedTest(name = "shards: {0}")
+    @ValueSource(ints = {1, 3})
+    @Tag("full")
+    void inACluster(int shards) throws Exception {
+        onServers(List.of("a", "b", "c"), shards);
+    }
+
+    private void onServers(List<String> names, int shards) throws Exception {
+        try (Site site = new Site(temp.resolve("site"), shards)) {
+            site.start(names, names.size() == 1 ? Map.of() : Map.of("cluster.election_timeout", "3000"));
+            where = "--url " + site.url("a");
+            site.eventually("--url", site.url("a"), "put", "first", "write");
+            await(
+                    () -> site.attempt("--url", site.url("a"), "key").out().split("\\s+").length,
+                    keys -> keys == names.size() * shards);
+            closeTheBooksAndAnswer(names.size() / 2 + 1);
+        }
+    }
+
+    private void closeTheBooksAndAnswer(int threshold) throws Exception {
+        run(0, "table create pay --policy versioned --erasable --proved");
+        run(0, "put -t pay k2 {'total':1,'note':'secret-draft'}");
+        for (int i = 0; i < 8; i++) {
+            run(0, "put -t pay k" + i + " {'total':100,'note':'" + (i == 2 || i == 5 ? "shown" : "secret") + "'}");
+        }
+        String ledger = assertSays("/([0-9a-f]{32})", run(0, "key"));
+        String from =
+                "--from " + assertSays("ends with block ([0-9.]+)", run(0, "checkpoint --roots --ledger " + ledger));
+        String asked = "--threshold " + threshold + " -t pay ";
+
+        assertSays("add --allow-empty", evidence(1, from));
+        assertFalse(Files.exists(temp.resolve("e.html")));
+        evidence(0, from + " --allow-empty");
+        assertSays("✓.*no change.*No write: proved up to block", check(0, asked + from));
+
+        run(0, "put -t pay k2 {'total':950} --on-behalf-of ann --reference T-1");
+        run(0, "delete -t pay k5");
+        assertSays("Reveals: ", evidence(0, from + " --sum total"));
+        assertSays(
+                "✓.*1 changed, 1 deleted.*200 before, 950 after, difference 750.*All 2 writes: proved",
+                check(0, asked + from));
+        assertTrue(decoded().contains("shown") && decoded().contains("\"root\":"), "the search finds text and base64");
+        assertFalse(decoded().contains("secret"));
+        assertSays("answers another question", check(1, asked + from + " --author ann"));
+        assertSays("count in .* is true", run(0, "verify --evidence ./e.html"));
+
+        for (String filter : List.of(" --author ann", " --reference T-1", " --where total>900", " --prefix k2")) {
+            evidence(0, from + filter);
+            assertSays("may lack entries.*1 changed after.*1 of 2 writes", check(0, asked + from + filter));
+            assertFalse(decoded().contains("secret"));
+        }
+        evidence(0, "--where total>900 --sum total");
+        assertSays(
+                "1 record after.*total: 950\n.*choice of records is not proved", check(0, asked + "--where total>900"));
+        assertFalse(decoded().contains("note"));
+
+        assertSays("not proved.*no key of another record", evidence(0, from + " --without-completeness"));
+        assertFalse(
+                Pattern.compile("\\{\"(count|roots|state)\"").matcher(decoded()).find());
+        assertSays("has no count", run(2, "verify --evidence ./e.html"));
+        assertSays("--from or --to", evidence(2, "--to 2200-01-01"));
+    }
+
+    /** Writes, deletes, expiries and erasures in a random order, one a minute. Returns the last height. */
+    private long writeRandomPast(Random random) throws IOException {
+        AtomicReference<Instant> clock = new AtomicReference<>(Instant.parse("2025-03-30T10:00:00Z"));
+        try (BlockDb db = BlockDb.open(temp.resolve("db"), Options.defaults().withClock(clock::get))) {
+            db.createTable(PAY, TablePolicy.VERSIONED, true);
+            for (int i = 0; i < 60; i++) {
+                clock.set(clock.get().plusSeconds(60));
+                byte[] key = ("k" + random.nextInt(8)).getBytes(UTF_8);
+                List<Revision> puts = db.history(PAY, key).stream()
+                        .filter(each -> each.value() != null)
+                        .toList();
+                WriteBatch batch = new WriteBatch().onBehalfOf(random.nextBoolean() ? "ann" : "bob", "T-" + i % 3);
+                int choice = random.nextInt(6);
+                if (choice == 0 && db.find(PAY, key) != null) {
+                    db.write(batch.delete(PAY, key));
+                } else if (choice == 1 && !puts.isEmpty()) {
+                    db.erase(PAY, key, puts.get(random.nextInt(puts.size())).sequence(), "asked", "eve");
+                } else {
+                    db.write(batch.put(
+                            PAY,
+                            key,
+                            ("{\"total\":" + random.nextInt(3) + "}").getBytes(UTF_8),
+                            choice == 2 ? db.expiryAfter(Duration.ofSeconds(200)) : 0));
+                }
+            }
+            db.rotateKey();
+            return db.provedTables().set(PAY, true, "").height();
+        }
+    }
+
+    @Test
+    void theFileHasTheRowsOfTheList() throws Exception {
+        Random random = Seed.random();
+        long last = writeRandomPast(random);
+        for (String question : List.of(
+                "diff",
+                "diff --kind expired,erased",
+                "diff --author ann",
+                "diff --changed-field total",
+                "log",
+                "log --kind added,erased",
+                "log --reference T-1",
+                "log --key-contains 3")) {
+            long from = random.nextLong(last / 2);
+            for (String period : List.of(
+                    " --from " + from + " --to " + random.nextLong(from, last), " --from 2025-03-30T10:40:30Z")) {
+                evidence(0, "--allow-empty --question " + question + period);
+                assertEquals(
+                        rows(run(0, question + period + " -t pay -o jsonl"), "kind"),
+                        rows(check(0, "-o jsonl"), "kind"),
+                        question + period);
+            }
+        }
+        for (String moment : List.of("", " --at 30", " --at 30 --since-expired")) {
+            evidence(0, "--allow-empty --question find" + moment);
+            assertEquals(rows(run(0, "find pay -o jsonl" + moment), "value"), rows(check(0, "-o jsonl"), "value"));
+        }
+    }
+
+    private static List<String> rows(CliHarness.Result result, String column) throws IOException {
+        List<String> rows = new ArrayList<>();
+        for (String line : result.out().lines().toList()) {
+            JsonNode row = JSON.readTree(line);
+            boolean isReason =
+                    column.equals("value") && row.path("state").asText().equals("erasure");
+            if (row.hasNonNull(column) && !isReason) {
+                rows.add(row.get("key") + " " + row.get(column));
+            }
+        }
+        return rows.stream().sorted().toList();
+    }
+
+    @Test
+    void theSuggestedPeriodIsProved() {
+        run(0, "table create pay --policy versioned");
+        run(0, "put -t pay a 1");
+        assertSays(
+                "The only write, as counted by 1 signer, but not proved.*needs a proved table",
+                evidence(0, "--from 0"));
+        assertSays("no table .* is proved", run(2, "checkpoint --roots"));
+        run(0, "table alter pay --proved");
+        String closed = assertSays("\"height\": ?(\\d+)", run(0, "put -t pay b 1 -o json"));
+        run(0, "put -t pay c 1");
+        String period = assertSays("but not proved.*(--from \\d+ --to \\d+)", evidence(0, "--from " + closed));
+        assertSays("All 2 writes: proved up to block \\d+\\.", evidence(0, period));
+    }
+
+    @Test
+    @Tag("full")
+    void theSuggestedPeriodFitsIntoAFile() throws IOException {
+        AtomicReference<Instant> clock = new AtomicReference<>(Instant.parse("2025-03-30T10:00:00Z"));
+        try (BlockDb db = BlockDb.open(temp.resolve("db"), Options.defaults().withClock(clock::get))) {
+            for (int i = 1; i <= 20; i++) {
+                clock.set(clock.get().plusSeconds(60));
+                db.put(PAY, new byte[] {(byte) i}, new byte[1 << 20]);
+            }
+        }
+        String from = assertSays("16 MiB.*part from (\\S+) on should fit", evidence(3, "--from 0"));
+        assertSays("All 7 writes", evidence(0, "--from " + from));
+    }
+
+    @Test
+    void aWrongQuestionWritesNothing() throws IOException {
+        run(0, "put -t pay a 1");
+        assertSays("--at belongs to", evidence(2, "--from 0 --at 1"));
+        assertSays("log takes no 'prefix'", evidence(2, "--reference T-1 --prefix a"));
+        assertSays("use diff", evidence(2, "--question log --kind expired"));
+        assertSays("diff, log or find", evidence(2, "--question scan"));
+        assertSays("ends before it begins", evidence(2, "--from 1 --to 0"));
+        assertSays("--from or --to", evidence(2, "--from 99"));
+        assertSays("leave out --format", evidence(2, "--from 0 --author ann --format 2"));
+        assertFalse(Files.exists(temp.resolve("e.html")));
+        assertSays("choice of records is not proved", evidence(0, "--from 0 --format 2"));
+        assertSays("a question does not apply", check(2, "-t pay --from 0"));
+    }
+}

@@ -1,0 +1,168 @@
+package io.blockdb.evidence;
+
+import io.blockdb.db.ChangeBuilder;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.RecordChange;
+import io.blockdb.db.TotalsBuilder;
+import io.blockdb.proof.ProvedEntry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A row of the list that a question asks for. It is derived from checked entries.
+ *
+ * @param entry in a log, the write or the erasure; otherwise the record's newest entry
+ * @param kind what has happened. A record that a search has found counts as added
+ * @param before the value before; null if there was none
+ * @param after the value afterwards; null if there is none
+ */
+public record AnswerRow(
+        ProvedEntry entry,
+        RecordChange.Kind kind,
+        @Nullable ProvedEntry before,
+        @Nullable ProvedEntry after) {
+    /** The rows of an answer, by shard and key. */
+    public static List<AnswerRow> of(Answer answer) throws IOException {
+        EvidenceQuestion question = answer.question();
+        long fromTime = time(answer, question.from(), Answer.Period::startTime);
+        long toTime = question.to() == null
+                ? answer.parts().get(0).beginning().made()
+                : time(answer, question.to(), Answer.Period::endTime);
+        List<AnswerRow> rows = new ArrayList<>();
+        for (Evidence.Part part : answer.parts()) {
+            Set<Long> listed = Objects.requireNonNull(part.period()).listed();
+            for (List<Evidence.Revision> history :
+                    Answer.byKey(part.revisions()).values()) {
+                rows.addAll(
+                        question.kind() == EvidenceQuestion.Kind.DIFF
+                                ? change(
+                                        history,
+                                        listed,
+                                        new ChangeBuilder<>(DiffQuery.of(question.table()), fromTime, toTime))
+                                : steps(history, listed));
+            }
+        }
+        return rows;
+    }
+
+    /** The time that decides what had expired at a moment. */
+    private static long time(Answer answer, @Nullable String moment, ToLongFunction<Answer.Period> ofBlock) {
+        return Objects.requireNonNullElse(
+                EvidenceQuestion.point(moment).micros(),
+                answer.periods().stream().mapToLong(ofBlock).max().orElseThrow());
+    }
+
+    private static List<AnswerRow> change(
+            List<Evidence.Revision> history, Set<Long> listed, ChangeBuilder<Checked> change) throws IOException {
+        for (int i = history.size() - 1; i >= 0; i--) {
+            ProvedEntry entry = history.get(i).entry();
+            ProvedEntry erasure = history.get(i).erasure();
+            change.add(
+                    new Checked(entry),
+                    listed.contains(entry.sequence()),
+                    erasure != null && listed.contains(erasure.sequence())
+                            ? new Checked(erasure).written(RecordChange.Kind.ERASED)
+                            : null);
+        }
+        if (!change.end()) {
+            return List.of();
+        }
+        Checked before = change.before();
+        Checked after = change.after();
+        return List.of(new AnswerRow(
+                history.get(history.size() - 1).entry(),
+                change.kind(),
+                before == null ? null : before.entry,
+                after == null ? null : after.entry));
+    }
+
+    private static List<AnswerRow> steps(List<Evidence.Revision> history, Set<Long> listed) {
+        List<AnswerRow> rows = new ArrayList<>();
+        ProvedEntry last = null;
+        for (Evidence.Revision revision : history) {
+            ProvedEntry entry = revision.entry();
+            ProvedEntry erasure = revision.erasure();
+            if (listed.contains(entry.sequence())) {
+                rows.add(step(last, entry));
+            }
+            if (erasure != null && listed.contains(erasure.sequence())) {
+                rows.add(new AnswerRow(erasure, RecordChange.Kind.ERASED, entry, null));
+            }
+            last = entry;
+        }
+        return rows;
+    }
+
+    private static AnswerRow step(@Nullable ProvedEntry last, ProvedEntry write) {
+        if (write.deletion()) {
+            return new AnswerRow(write, RecordChange.Kind.DELETED, last, null);
+        }
+        return last == null || last.deletion() || (last.expiresAt() != 0 && last.expiresAt() <= write.timestamp())
+                ? new AnswerRow(write, RecordChange.Kind.ADDED, null, write)
+                : new AnswerRow(write, RecordChange.Kind.CHANGED, last, write);
+    }
+
+    /**
+     * Counts rows, and adds up their fields as {@code diff} does.
+     *
+     * @throws IllegalArgumentException if the fields cannot be read
+     */
+    public static DiffTotals totals(List<AnswerRow> rows, String fields) {
+        TotalsBuilder totals = new TotalsBuilder(fields);
+        for (AnswerRow row : rows) {
+            totals.count(row.kind);
+            Stream.ofNullable(row.before).forEach(value -> totals.add(false, value.key(), value.value()));
+            Stream.ofNullable(row.after).forEach(value -> totals.add(true, value.key(), value.value()));
+        }
+        return totals.build();
+    }
+
+    /** An entry for a builder without conditions. */
+    private record Checked(ProvedEntry entry) implements ChangeBuilder.LazyRevision {
+        @Override
+        public long sequence() {
+            return entry.sequence();
+        }
+
+        @Override
+        public boolean isDelete() {
+            return entry.deletion();
+        }
+
+        @Override
+        public long expiresAt() {
+            return entry.expiresAt();
+        }
+
+        @Override
+        public boolean matches() {
+            return true;
+        }
+
+        @Override
+        public ChangeBuilder.LazyEvent written(RecordChange.Kind kind) {
+            return () -> new RecordChange.Event(kind, sequence(), entry.timestamp(), entry.author());
+        }
+
+        @Override
+        public RecordChange.Value value() {
+            byte[] bytes = entry.value();
+            return new RecordChange.Value(
+                    sequence(),
+                    entry.height(),
+                    entry.timestamp(),
+                    entry.author(),
+                    expiresAt(),
+                    -1,
+                    bytes == null ? 0 : bytes.length,
+                    bytes);
+        }
+    }
+}

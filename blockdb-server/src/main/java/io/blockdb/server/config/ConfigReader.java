@@ -2,6 +2,7 @@ package io.blockdb.server.config;
 
 import io.blockdb.base.Spelling;
 import io.blockdb.io.UserPath;
+import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.settings.Setting;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,7 +11,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,7 +77,23 @@ public final class ConfigReader {
         if (!errors.isEmpty()) {
             throw new ConfigException(errors.list());
         }
+        if (found != null) {
+            noteOtherWorkingDirectory(found.toAbsolutePath(), values, notes);
+        }
         return new LoadedConfig(values, environment, found, notes);
+    }
+
+    /** A relative path begins in the working directory, but users may expect it to begin beside the settings. */
+    private static void noteOtherWorkingDirectory(Path settings, GivenValues values, List<String> notes) {
+        Stream.of(
+                        values.get(TlsSettings.CERTIFICATE),
+                        values.get(ClusterSettings.SECRET_FILE),
+                        Optional.of(values.get(DatabaseSettings.DATA_DIR)))
+                .flatMap(Optional::stream)
+                .filter(path -> !Files.exists(path) && Files.exists(settings.resolveSibling(path)))
+                .findFirst()
+                .ifPresent(path -> notes.add(path + " is beside the settings file, but relative paths begin in the"
+                        + " working directory. Start the server in " + settings.getParent() + " to use it"));
     }
 
     /** The default file: every setting with its default and an explanation. */

@@ -12,6 +12,7 @@ import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.http.json.PaginationCursor;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.EntryDetail;
@@ -67,6 +68,10 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading) {
     private static KeyRange rest(KeyRange range, byte @Nullable [] key, boolean reverse) {
         if (key == null) {
             return range;
+        }
+        // An application may take the cursor from a browser, so it must not lead out of the application's range.
+        if (!range.contains(key)) {
+            throw PaginationCursor.bad();
         }
         return reverse
                 ? KeyRange.between(range.from(), Arrays.copyOf(key, key.length + 1))

@@ -42,9 +42,15 @@ final class JavaExamplesTest {
     private static final String STATEMENTS = """
             import io.blockdb.%s.*;
             import io.blockdb.access.*;
+            import io.blockdb.base.Author;
             import io.blockdb.base.TableName;
+            import io.blockdb.db.Activity;
+            import io.blockdb.db.ActivityQuery;
+            import io.blockdb.db.JsonObjects;
+            import java.math.BigDecimal;
             import java.nio.file.*;
             import java.time.*;
+            import java.util.Map;
 
             public class Statements {
                 public static io.blockdb.db.BlockDb db;

@@ -111,7 +111,11 @@ public final class Batch {
      * @throws IllegalArgumentException if {@link Author#onBehalfOf} refuses a text
      */
     public Batch onBehalfOf(String endUser, @Nullable String reference) {
-        this.onBehalfOf = Author.onBehalfOf(endUser, reference);
+        return by(Author.onBehalfOf(endUser, reference));
+    }
+
+    Batch by(Author endUser) {
+        this.onBehalfOf = endUser;
         return this;
     }
 

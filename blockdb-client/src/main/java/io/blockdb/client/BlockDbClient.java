@@ -10,9 +10,12 @@ import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.CancellableOperation;
+import io.blockdb.client.wire.DiffCalls;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.db.Activity;
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Operation;
@@ -26,6 +29,7 @@ import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import java.time.Duration;
@@ -106,6 +110,16 @@ public final class BlockDbClient implements AutoCloseable {
         return put(key, StrictText.utf8(value));
     }
 
+    /** Like {@link #put(Key, byte[])}, for the end user of {@link Author#onBehalfOf}. */
+    public Commit put(Key key, byte[] value, Author onBehalfOf) {
+        return runner.await(writes.of(new Batch().put(key, value).by(onBehalfOf), false));
+    }
+
+    /** Like {@link #put(Key, String)}, for the end user of {@link Author#onBehalfOf}. */
+    public Commit put(Key key, String value, Author onBehalfOf) {
+        return put(key, StrictText.utf8(value), onBehalfOf);
+    }
+
     /** Like {@link #put(Key, byte[])}, without waiting. */
     public CompletableFuture<Commit> putAsync(Key key, byte[] value) {
         return runner.start(writes.of(new Batch().put(key, value), false));
@@ -121,7 +135,12 @@ public final class BlockDbClient implements AutoCloseable {
         return runner.await(writes.of(new Batch().delete(key), false));
     }
 
-    /** Like {@link #delete}, without waiting. */
+    /** Like {@link #delete(Key)}, for the end user of {@link Author#onBehalfOf}. */
+    public Commit delete(Key key, Author onBehalfOf) {
+        return runner.await(writes.of(new Batch().delete(key).by(onBehalfOf), false));
+    }
+
+    /** Like {@link #delete(Key)}, without waiting. */
     public CompletableFuture<Commit> deleteAsync(Key key) {
         return runner.start(writes.of(new Batch().delete(key), false));
     }
@@ -356,11 +375,32 @@ public final class BlockDbClient implements AutoCloseable {
      * written. Pages are fetched as in {@link #scan}.
      */
     public Iterable<Revision> history(Key key) {
-        return () -> new PagingIterator<>(cursor -> runner.call(
-                        EntryCalls.history(key.tableName(), key.bytes(), cursor, null)
-                                .map(page -> ResultConverter.page(page, ResultConverter::revision))
-                                .orEmpty(ErrorCode.NOT_FOUND))
-                .orElse(new Page<>(List.of(), null)));
+        return history(key, Revision.Order.OLDEST_FIRST);
+    }
+
+    /** Like {@link #history(Key)}, in either order. A server of 0.3.0 or older refuses to list the newest first. */
+    public Iterable<Revision> history(Key key, Revision.Order order) {
+        return () -> new PagingIterator<>(cursor -> revisions(key, order, null, cursor));
+    }
+
+    /**
+     * One page of {@link #history(Key, Revision.Order)}.
+     *
+     * @param pageSize the most revisions, 1 to 1,000
+     * @param cursor of the previous page, which another client may have read; null for the first
+     */
+    public Page<Revision> historyPage(Key key, Revision.Order order, int pageSize, @Nullable String cursor) {
+        return revisions(key, order, pageSize, cursor);
+    }
+
+    private Page<Revision> revisions(Key key, Revision.Order order, @Nullable Integer limit, @Nullable String cursor) {
+        boolean reverse = order.equals(Revision.Order.NEWEST_FIRST);
+        ApiCall<Page<Revision>> call = EntryCalls.history(key.tableName(), key.bytes(), reverse, cursor, limit)
+                .map(page -> ResultConverter.page(page, ResultConverter::revision));
+        // A later page that is missing must not look like the end of the history.
+        return cursor != null
+                ? runner.call(call)
+                : runner.call(call.orEmpty(ErrorCode.NOT_FOUND)).orElse(new Page<>(List.of(), null));
     }
 
     /**
@@ -410,6 +450,17 @@ public final class BlockDbClient implements AutoCloseable {
     /** What has happened to the records of a table between two moments. A null {@code from} is before the first entry. */
     public Diff diff(@Nullable AsOf from, AsOf to, DiffQuery query) {
         return new Diff(runner, from == null ? null : from.point(), to.point(), query);
+    }
+
+    /**
+     * A page of who did what between two moments, the newest entry first. It may be empty although more follow.
+     *
+     * @param from null for before the first entry
+     * @param cursor of the previous page of the same query, which another client may have read; null for the first
+     */
+    public Activity activity(@Nullable AsOf from, AsOf to, ActivityQuery query, @Nullable String cursor) {
+        ActivityRequest request = new ActivityRequest(from == null ? null : from.point(), to.point(), query, cursor);
+        return runner.call(DiffCalls.activity(request, to.point(), false)).toActivity();
     }
 
     // ---- Finding by content

@@ -1,9 +1,13 @@
 package io.blockdb.client;
 
+import io.blockdb.base.RecordText;
+import io.blockdb.base.TimeText;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.ServerEvent;
 import io.blockdb.service.Entry;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,5 +90,20 @@ public record Change(
         } catch (IOException | IllegalArgumentException e) {
             throw new MalformedAnswerException(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    /** The {@link #timestamp} as an instant. */
+    public Instant time() {
+        return TimeText.instant(timestamp);
+    }
+
+    /** When it expires; empty if it never does. */
+    public Optional<Instant> expiry() {
+        return TimeText.expiry(expiresAt);
+    }
+
+    @Override
+    public String toString() {
+        return RecordText.of(this);
     }
 }

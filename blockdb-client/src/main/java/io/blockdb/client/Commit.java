@@ -2,6 +2,9 @@ package io.blockdb.client;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.RecordText;
+import io.blockdb.base.TimeText;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,5 +40,15 @@ public record Commit(
             long timestamp,
             boolean existing) {
         this(ledgerId, sequence, operations, height, blockHash, timestamp, existing, null);
+    }
+
+    /** The {@link #timestamp} as an instant. */
+    public Instant time() {
+        return TimeText.instant(timestamp);
+    }
+
+    @Override
+    public String toString() {
+        return RecordText.of(this);
     }
 }

@@ -7,6 +7,7 @@ import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
 import io.blockdb.db.RecordChange;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.ReadPoint;
 import java.util.Iterator;
 import java.util.List;
@@ -35,7 +36,21 @@ public final class Diff implements Iterable<RecordChange> {
 
     @Override
     public Iterator<RecordChange> iterator() {
-        return pages(query, DiffPage::changes);
+        return new PagingIterator<>(this::page);
+    }
+
+    /**
+     * One page of at most {@link DiffQuery#limit()} records.
+     *
+     * @param cursor of the previous page of the same query, which another client may have read; null for the first
+     */
+    public Page<RecordChange> page(@Nullable String cursor) {
+        return page(query, cursor, DiffPage::changes);
+    }
+
+    /** Asks the server what it cannot search, such as a name that the caller may not look up. Then records may be missing. */
+    public List<String> warnings() {
+        return fetch(query.limit(1), null).notes().warnings();
     }
 
     /**
@@ -45,19 +60,21 @@ public final class Diff implements Iterable<RecordChange> {
      */
     public DiffTotals totals(String fields) {
         DiffTotals all = DiffTotals.NONE;
-        for (Iterator<DiffTotals> parts = pages(query.totals(fields), page -> List.of(page.totals()));
-                parts.hasNext(); ) {
+        Iterator<DiffTotals> parts =
+                new PagingIterator<>(cursor -> page(query.totals(fields), cursor, page -> List.of(page.totals())));
+        while (parts.hasNext()) {
             all = all.plus(parts.next());
         }
         return all;
     }
 
-    private <T> Iterator<T> pages(DiffQuery asked, Function<DiffPage, List<T>> items) {
-        return new PagingIterator<>(cursor -> {
-            DiffPage page = runner.call(DiffCalls.page(
-                            from, to, asked.after(cursor == null ? null : cursor.getBytes(UTF_8)), false))
-                    .page();
-            return new Page<>(items.apply(page), page.next() == null ? null : new String(page.next(), UTF_8));
-        });
+    private <T> Page<T> page(DiffQuery asked, @Nullable String cursor, Function<DiffPage, List<T>> items) {
+        DiffPage page = fetch(asked, cursor).page();
+        return new Page<>(items.apply(page), page.next() == null ? null : new String(page.next(), UTF_8));
+    }
+
+    private DiffResult fetch(DiffQuery asked, @Nullable String cursor) {
+        return runner.call(
+                DiffCalls.page(from, to, asked.after(cursor == null ? null : cursor.getBytes(UTF_8)), false));
     }
 }

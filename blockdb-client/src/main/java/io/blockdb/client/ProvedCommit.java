@@ -2,6 +2,9 @@ package io.blockdb.client;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.RecordText;
+import io.blockdb.base.TimeText;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +29,17 @@ public record ProvedCommit(List<Place> entries, @Nullable String transaction, Ve
      * @param existing whether a write-once key had this value already, so that this is the place of an earlier write
      */
     public record Place(
-            Key key, LedgerId ledger, long sequence, long height, Hash blockHash, long timestamp, boolean existing) {}
+            Key key, LedgerId ledger, long sequence, long height, Hash blockHash, long timestamp, boolean existing) {
+        /** The {@link #timestamp} as an instant. */
+        public Instant time() {
+            return TimeText.instant(timestamp);
+        }
+
+        @Override
+        public String toString() {
+            return RecordText.of(this);
+        }
+    }
 
     /** Copies the list. */
     public ProvedCommit {

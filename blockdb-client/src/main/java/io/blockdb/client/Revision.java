@@ -1,6 +1,12 @@
 package io.blockdb.client;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.RecordText;
+import io.blockdb.base.TimeText;
+import io.blockdb.db.JsonObjects;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +39,14 @@ public record Revision(
         long erasureSequence,
         String author,
         @Nullable String authorName) {
+    /** Which end of a history comes first. */
+    public enum Order {
+        /** The order in which the revisions were written. */
+        OLDEST_FIRST,
+        /** The reverse. */
+        NEWEST_FIRST
+    }
+
     /** A revision without an author. */
     public Revision(
             Key key,
@@ -58,5 +72,25 @@ public record Revision(
                     "the entry has no value: " + (deletion ? "it is a deletion" : "it was erased"));
         }
         return StrictText.text(value, "the value");
+    }
+
+    /** The {@link #text} as {@link JsonObjects#parse(byte[])} reads it, with every digit. */
+    public Map<String, @Nullable Object> json() {
+        return JsonObjects.parse(StrictText.utf8(text()));
+    }
+
+    /** The {@link #timestamp} as an instant. */
+    public Instant time() {
+        return TimeText.instant(timestamp);
+    }
+
+    /** When it expires; empty if it never does. */
+    public Optional<Instant> expiry() {
+        return TimeText.expiry(expiresAt);
+    }
+
+    @Override
+    public String toString() {
+        return RecordText.of(this);
     }
 }

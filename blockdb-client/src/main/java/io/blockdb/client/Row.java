@@ -1,8 +1,13 @@
 package io.blockdb.client;
 
+import io.blockdb.base.RecordText;
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import io.blockdb.db.JsonObjects;
 import io.blockdb.db.Query;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,5 +41,20 @@ public record Row(Key key, byte @Nullable [] value, long sequence, long expiresA
      */
     public Map<String, @Nullable Object> fields(String names) {
         return Query.of(TableName.DEFAULT).fields(names).select(value);
+    }
+
+    /** The {@link #text} as {@link JsonObjects#parse(byte[])} reads it, with every digit. */
+    public Map<String, @Nullable Object> json() {
+        return JsonObjects.parse(StrictText.utf8(text()));
+    }
+
+    /** When it expires; empty if it never does. */
+    public Optional<Instant> expiry() {
+        return TimeText.expiry(expiresAt);
+    }
+
+    @Override
+    public String toString() {
+        return RecordText.of(this);
     }
 }

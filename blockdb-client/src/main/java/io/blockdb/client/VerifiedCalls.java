@@ -52,9 +52,24 @@ public final class VerifiedCalls {
         return put(key, StrictText.utf8(value));
     }
 
+    /** Like {@link #put(Key, byte[])}, for the end user of {@link Author#onBehalfOf}. */
+    public ProvedCommit put(Key key, byte[] value, Author onBehalfOf) {
+        return write(new Batch().put(key, value).by(onBehalfOf), false);
+    }
+
+    /** Like {@link #put(Key, String)}, for the end user of {@link Author#onBehalfOf}. */
+    public ProvedCommit put(Key key, String value, Author onBehalfOf) {
+        return put(key, StrictText.utf8(value), onBehalfOf);
+    }
+
     /** Deletes a key of a versioned table, and returns when that is proved to be in the ledger. */
     public ProvedCommit delete(Key key) {
         return write(new Batch().delete(key), false);
+    }
+
+    /** Like {@link #delete(Key)}, for the end user of {@link Author#onBehalfOf}. */
+    public ProvedCommit delete(Key key, Author onBehalfOf) {
+        return write(new Batch().delete(key).by(onBehalfOf), false);
     }
 
     /** Writes all of a batch or nothing, and returns when it is proved to be in the ledger as a whole. */

@@ -1,6 +1,10 @@
 package io.blockdb.access;
 
+import io.blockdb.base.RecordText;
+import io.blockdb.base.TimeText;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -42,5 +46,15 @@ public record ApiToken(String principal, String id, String label, long expiresAt
     /** The same token, revoked. */
     public ApiToken revoked() {
         return new ApiToken(principal, id, label, expiresAt, false);
+    }
+
+    /** When it expires; empty if it never does. */
+    public Optional<Instant> expiry() {
+        return TimeText.expiry(expiresAt);
+    }
+
+    @Override
+    public String toString() {
+        return RecordText.of(this);
     }
 }

@@ -1,10 +1,13 @@
 package io.blockdb.base;
 
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
 
 /** Times as text (RFC 3339) and as microseconds since the Unix epoch. */
 public final class TimeText {
@@ -33,5 +36,15 @@ public final class TimeText {
         return DateTimeFormatter.ISO_INSTANT.format(
                 LocalDateTime.ofEpochSecond(Math.floorDiv(micros, MICROS), nanos, ZoneOffset.UTC)
                         .atOffset(ZoneOffset.UTC));
+    }
+
+    /** The time of so many microseconds since the Unix epoch. */
+    public static Instant instant(long micros) {
+        return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
+    }
+
+    /** As {@link #instant}, for a time of expiry. It is empty for 0, which means never. */
+    public static Optional<Instant> expiry(long micros) {
+        return micros == 0 ? Optional.empty() : Optional.of(instant(micros));
     }
 }

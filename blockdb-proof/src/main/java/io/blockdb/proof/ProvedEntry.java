@@ -1,6 +1,10 @@
 package io.blockdb.proof;
 
+import io.blockdb.base.RecordText;
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,4 +38,19 @@ public record ProvedEntry(
         long height,
         long timestamp,
         boolean joinedToNext,
-        Checkpoint checkpoint) {}
+        Checkpoint checkpoint) {
+    /** The {@link #timestamp} as an instant. */
+    public Instant time() {
+        return TimeText.instant(timestamp);
+    }
+
+    /** When it expires; empty if it never does. */
+    public Optional<Instant> expiry() {
+        return TimeText.expiry(expiresAt);
+    }
+
+    @Override
+    public String toString() {
+        return RecordText.of(this);
+    }
+}

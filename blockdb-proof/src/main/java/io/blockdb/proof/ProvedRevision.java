@@ -1,5 +1,9 @@
 package io.blockdb.proof;
 
+import io.blockdb.base.RecordText;
+import io.blockdb.base.TimeText;
+import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,5 +63,15 @@ public record ProvedRevision(
     /** Whether a key with this newest revision exists at a time, in microseconds since the Unix epoch. */
     public boolean existsAt(long time) {
         return !deletion && (expiresAt == 0 || expiresAt > time);
+    }
+
+    /** When it expires; empty if it never does. */
+    public Optional<Instant> expiry() {
+        return TimeText.expiry(expiresAt);
+    }
+
+    @Override
+    public String toString() {
+        return RecordText.of(this);
     }
 }

@@ -1,6 +1,9 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.RecordText;
+import io.blockdb.base.TimeText;
+import java.time.Instant;
 
 /**
  * The header data of a block.
@@ -13,4 +16,14 @@ import io.blockdb.base.Hash;
  * @param timestamp time of the block, in microseconds since the Unix epoch
  */
 public record BlockInfo(
-        long height, Hash hash, Hash previousHash, long firstSequence, long entryCount, long timestamp) {}
+        long height, Hash hash, Hash previousHash, long firstSequence, long entryCount, long timestamp) {
+    /** The {@link #timestamp} as an instant. */
+    public Instant time() {
+        return TimeText.instant(timestamp);
+    }
+
+    @Override
+    public String toString() {
+        return RecordText.of(this);
+    }
+}

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.RecordText;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,4 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param next for {@link DiffQuery#after}; null if this is the last page
  * @param examined how many entries of the ledger and the index were read
  */
-public record DiffPage(List<RecordChange> changes, DiffTotals totals, byte @Nullable [] next, long examined) {}
+public record DiffPage(List<RecordChange> changes, DiffTotals totals, byte @Nullable [] next, long examined) {
+    @Override
+    public String toString() {
+        return RecordText.of(this);
+    }
+}

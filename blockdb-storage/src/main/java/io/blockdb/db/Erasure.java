@@ -1,8 +1,10 @@
 package io.blockdb.db;
 
+import io.blockdb.base.KeyText;
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
 import java.io.IOException;
-import java.util.Arrays;
+import java.time.Instant;
 
 /**
  * An erasure, as its entry in {@code _erasures} records it. {@code equals} compares the key array by identity. The
@@ -26,10 +28,15 @@ public record Erasure(
         String author,
         long timestamp,
         boolean pending) {
+    /** The {@link #timestamp} as an instant. */
+    public Instant time() {
+        return TimeText.instant(timestamp);
+    }
+
     @Override
     public String toString() {
         return "Erasure[sequence=" + sequence + ", erasedSequence=" + erasedSequence + ", table=" + table + ", key="
-                + Arrays.toString(key) + ", pending=" + pending + "]";
+                + KeyText.of(key) + ", timestamp=" + time() + ", pending=" + pending + "]";
     }
 
     /** Receives erasures one by one. */

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.RecordText;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -84,6 +85,11 @@ public record Hits(
             mixed.values().removeIf(each -> each.size() < 2);
             return mixed;
         }
+
+        @Override
+        public String toString() {
+            return RecordText.of(this);
+        }
     }
 
     /**
@@ -109,5 +115,10 @@ public record Hits(
             byte[] key,
             long sequence,
             byte[] position,
-            @Nullable Revision revision) {}
+            @Nullable Revision revision) {
+        @Override
+        public String toString() {
+            return RecordText.of(this);
+        }
+    }
 }

@@ -1,6 +1,9 @@
 package io.blockdb.db;
 
+import io.blockdb.base.RecordText;
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import java.time.Instant;
 import java.util.regex.Pattern;
 
 /**
@@ -24,5 +27,15 @@ public record Hold(
             throw new IllegalArgumentException(
                     "the name of a hold must have 1 to 64 letters, digits, - and _, in ASCII");
         }
+    }
+
+    /** The {@link #timestamp} as an instant. */
+    public Instant time() {
+        return TimeText.instant(timestamp);
+    }
+
+    @Override
+    public String toString() {
+        return RecordText.of(this);
     }
 }

@@ -1,10 +1,14 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Internal;
+import io.blockdb.base.KeyText;
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
 import io.blockdb.db.state.BlockInfoCache;
 import java.io.IOException;
-import java.util.Arrays;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,6 +123,28 @@ public final class Revision {
         return blocks().of(sequence).timestamp();
     }
 
+    /** The {@link #timestamp} as an instant. */
+    public Instant time() throws IOException {
+        return TimeText.instant(timestamp());
+    }
+
+    /** When it expires; empty if it never does. */
+    public Optional<Instant> expiry() {
+        return TimeText.expiry(expiresAt);
+    }
+
+    /**
+     * The value as {@link JsonObjects#parse(byte[])} reads it, with every digit.
+     *
+     * @throws IllegalStateException if it is a delete, or was erased
+     */
+    public Map<String, @Nullable Object> json() {
+        if (value == null) {
+            throw new IllegalStateException("the entry has no value: " + this);
+        }
+        return JsonObjects.parse(value);
+    }
+
     private BlockInfoCache blocks() {
         if (blocks == null) {
             throw new IllegalStateException(
@@ -129,6 +155,8 @@ public final class Revision {
 
     @Override
     public String toString() {
-        return table + "/" + Arrays.toString(key) + "#" + sequence + " " + state;
+        // A system table may hold credentials.
+        String shown = value == null || table.isSystem() ? "" : " " + KeyText.of(value);
+        return table + "/" + KeyText.of(key) + "#" + sequence + " " + state + shown;
     }
 }

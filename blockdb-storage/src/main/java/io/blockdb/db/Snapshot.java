@@ -105,6 +105,16 @@ public final class Snapshot {
     }
 
     /**
+     * As {@link #history(TableName, byte[], long, int, long)}, but the newest revision comes first.
+     *
+     * @param from the largest sequence of interest: {@link Long#MAX_VALUE}, and then {@link HistoryPage#next}
+     */
+    public HistoryPage reversedHistory(TableName table, byte[] key, long from, int countMax, long bytesMax)
+            throws IOException {
+        return view.reversedHistory(table, key, from, countMax, bytesMax);
+    }
+
+    /**
      * The sequences of all revisions of the keys in a range, also of deleted and expired keys. It stops at a limit.
      *
      * @hidden

@@ -106,7 +106,16 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPre
 
     @Override
     public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
-        HistoryPage page = snapshot.history(table, key, from, countMax, bytesMax);
+        return withAuthors(snapshot.history(table, key, from, countMax, bytesMax));
+    }
+
+    @Override
+    public History reversedHistory(TableName table, byte[] key, long from, int countMax, long bytesMax)
+            throws IOException {
+        return withAuthors(snapshot.reversedHistory(table, key, from, countMax, bytesMax));
+    }
+
+    private History withAuthors(HistoryPage page) throws IOException {
         List<Entry> revisions = new ArrayList<>();
         for (Revision revision : page.revisions()) {
             revisions.add(entry(replica, db, revision, EntryDetail.AUTHOR));

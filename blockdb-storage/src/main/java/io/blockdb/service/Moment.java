@@ -12,9 +12,13 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.TableSize;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +81,35 @@ public interface Moment {
     History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException;
 
     /**
+     * As {@link Snapshot#reversedHistory}, with blocks and authors. A server passes such a request to a member that holds
+     * the key. Everybody else reads the history from its beginning, which works with members of any release.
+     */
+    default History reversedHistory(TableName table, byte[] key, long from, int countMax, long bytesMax)
+            throws IOException {
+        ToIntFunction<Entry> size =
+                entry -> Objects.requireNonNullElse(entry.revision().value(), new byte[0]).length;
+        Deque<Entry> newest = new ArrayDeque<>();
+        long bytes = 0;
+        long older = -1;
+        for (long next = 0; next >= 0 && next <= from; ) {
+            History page = history(table, key, next, countMax, bytesMax);
+            for (Entry entry : page.revisions()) {
+                if (entry.revision().sequence() <= from) {
+                    newest.addFirst(entry);
+                    bytes += size.applyAsInt(entry);
+                }
+            }
+            while (newest.size() > countMax
+                    || (newest.size() > 1 && bytes - size.applyAsInt(newest.getLast()) >= bytesMax)) {
+                bytes -= size.applyAsInt(newest.getLast());
+                older = newest.removeLast().revision().sequence();
+            }
+            next = page.next();
+        }
+        return new History(List.copyOf(newest), older);
+    }
+
+    /**
      * A page of what has happened to the records of a table after an earlier moment, up to this one. An author of the query may
      * also be the name of a principal.
      *
@@ -114,7 +147,7 @@ public interface Moment {
     /**
      * A part of the history of a key.
      *
-     * @param revisions oldest first
+     * @param revisions in the order that was asked for
      * @param next sequence of the next revision after these, or -1 if there is none
      */
     record History(List<Entry> revisions, long next) {}

@@ -53,6 +53,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -369,6 +370,32 @@ public abstract class StoreContract extends OldQueueContract {
                 List.of("3"),
                 second.revisions().stream().map(StoreContract::text).toList());
         assertEquals(-1, second.next());
+    }
+
+    @Test
+    void aReversedHistoryBeginsWithTheNewestRevisionOfItsMoment() throws IOException {
+        TableName table = table(TablePolicy.VERSIONED);
+        for (String value : List.of("1", "2", "3", "4", "5")) {
+            write(new WriteBatch().put(table, bytes("k"), bytes(value)));
+        }
+        write(new WriteBatch().put(table, bytes("j"), bytes("before")).put(table, bytes("l"), bytes("behind")));
+        Moment then = read(ReadPoint.NOW.cut(read(ReadPoint.NOW).cut()));
+        write(new WriteBatch().put(table, bytes("k"), bytes("later")));
+
+        Moment.History byCount = then.reversedHistory(table, bytes("k"), Long.MAX_VALUE, 2, 1 << 20);
+        Moment.History byBytes = then.reversedHistory(table, bytes("k"), byCount.next(), 9, 2);
+        Moment.History last = then.reversedHistory(table, bytes("k"), byBytes.next(), 9, 0);
+
+        assertEquals(
+                List.of(List.of("5", "4"), List.of("3", "2"), List.of("1")),
+                Stream.of(byCount, byBytes, last)
+                        .map(page -> page.revisions().stream()
+                                .map(StoreContract::text)
+                                .toList())
+                        .toList());
+        assertEquals(-1, last.next());
+        assertEquals(author(), last.revisions().get(0).author());
+        assertEquals(new Moment.History(List.of(), -1), then.reversedHistory(table, bytes("i"), Long.MAX_VALUE, 2, 9));
     }
 
     @Test

@@ -68,8 +68,15 @@ public final class EntryCalls {
     /** A page of the revisions of a key, oldest first. The server refuses if the key was never written. */
     public static ApiCall<PagedQuery.Page> history(
             TableName table, byte[] key, @Nullable String cursor, @Nullable Integer limit) {
+        return history(table, key, false, cursor, limit);
+    }
+
+    /** The same, with {@code reverse} the newest first. A server of 0.3.0 or older refuses that. */
+    public static ApiCall<PagedQuery.Page> history(
+            TableName table, byte[] key, boolean reverse, @Nullable String cursor, @Nullable Integer limit) {
         ApiRequest request = ApiRequest.get("/api/v1/history")
                 .key(table, key)
+                .with("reverse", reverse)
                 .with("cursor", cursor)
                 .with("limit", limit);
         return request.reading(page -> {

@@ -131,9 +131,19 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
 
     @Override
     public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
+        return guardedHistory(table, key, () -> moment.history(table, key, from, countMax, bytesMax));
+    }
+
+    @Override
+    public History reversedHistory(TableName table, byte[] key, long from, int countMax, long bytesMax)
+            throws IOException {
+        return guardedHistory(table, key, () -> moment.reversedHistory(table, key, from, countMax, bytesMax));
+    }
+
+    private History guardedHistory(TableName table, byte[] key, Task<History> read) throws IOException {
         caller.requireRead(table);
         guard.logRead("history", table, key);
-        History page = moment.history(table, key, from, countMax, bytesMax);
+        History page = read.run();
         return new History(
                 page.revisions().stream().map(entry -> shown(entry, caller)).toList(), page.next());
     }

@@ -252,16 +252,30 @@ public final class ReadView {
 
     /** A page of the history of a key. Only the page is held in memory. */
     public HistoryPage history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
+        return historyPage(table, key, from, false, countMax, bytesMax);
+    }
+
+    /** As {@code Snapshot.reversedHistory}. */
+    public HistoryPage reversedHistory(TableName table, byte[] key, long from, int countMax, long bytesMax)
+            throws IOException {
+        return historyPage(table, key, from, true, countMax, bytesMax);
+    }
+
+    private HistoryPage historyPage(
+            TableName table, byte[] key, long from, boolean newestFirst, int countMax, long bytesMax)
+            throws IOException {
         checkServed(table);
         checkKey(key);
         state.index().checkReadable();
         List<Revision> revisions = new ArrayList<>();
         long next = -1;
         try (EntryCursor cursor = state.index().cursor(table)) {
-            // The index has the newest entries first, so this starts at the oldest entry of the page and goes back.
-            boolean there = entries > from && cursor.seekBefore(key, Math.max(from, 0) - 1);
+            // The index has the newest entries first, so the other order walks it backwards.
+            boolean there = newestFirst
+                    ? entries > 0 && from >= 0 && cursor.seek(key, Math.min(from, entries - 1))
+                    : entries > from && cursor.seekBefore(key, Math.max(from, 0) - 1);
             long bytes = 0;
-            for (; there && isAt(cursor, key) && cursor.sequence() < entries; there = cursor.previous()) {
+            while (there && isAt(cursor, key) && cursor.sequence() < entries) {
                 if (revisions.size() == countMax || (bytes >= bytesMax && !revisions.isEmpty())) {
                     next = cursor.sequence();
                     break;
@@ -271,6 +285,7 @@ public final class ReadView {
                 byte[] found = revision.value();
                 bytes += found == null ? 0 : found.length;
                 revisions.add(revision);
+                there = newestFirst ? cursor.next() : cursor.previous();
             }
         }
         if (revisions.isEmpty() || !isFinal(table)) {

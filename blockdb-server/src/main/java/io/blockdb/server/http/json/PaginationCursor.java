@@ -68,13 +68,18 @@ public record PaginationCursor(String ledger, long height, long sequence, byte[]
         }
     }
 
+    /** The cursor of a history. One byte in place of the key marks the order with the newest revision first. */
+    public static PaginationCursor ofHistory(String ledger, long next, boolean reverse) {
+        return new PaginationCursor(ledger, -1, next, new byte[reverse ? 1 : 0]);
+    }
+
     /**
      * The sequence number at which the history of a key continues.
      *
-     * @throws HttpProblem if the cursor belongs to another kind of listing
+     * @throws HttpProblem if the cursor belongs to another kind of listing, or to the other order
      */
-    public long nextRevision() {
-        if (height >= 0) {
+    public long nextRevision(boolean reverse) {
+        if (!equals(ofHistory(ledger, sequence, reverse))) {
             throw bad();
         }
         return sequence;

@@ -122,9 +122,14 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         int limit = (int) HttpArguments.number(ctx, "limit", 1, most, most);
         String ledger = target.ledger();
         String from = ctx.queryParam("cursor");
-        long first = from == null ? 0 : PaginationCursor.parse(from, ledger).nextRevision();
+        boolean reverse = HttpArguments.flag(ctx, "reverse");
+        long start = reverse ? Long.MAX_VALUE : 0;
+        long first = from == null ? start : PaginationCursor.parse(from, ledger).nextRevision(reverse);
+        long bytesMax = config.get(LimitSettings.PAGE_SIZE);
         reading.key(ctx, target, table, key, moment -> {
-            Moment.History page = moment.history(table, key, first, limit, config.get(LimitSettings.PAGE_SIZE));
+            Moment.History page = reverse
+                    ? moment.reversedHistory(table, key, first, limit, bytesMax)
+                    : moment.history(table, key, first, limit, bytesMax);
             if (page.revisions().isEmpty()) {
                 throw EntryJson.notFound(key);
             }
@@ -139,7 +144,10 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
                 json.writeEndArray();
                 json.writeStringField(
                         "cursor",
-                        page.next() < 0 ? null : new PaginationCursor(ledger, -1, page.next(), new byte[0]).text());
+                        page.next() < 0
+                                ? null
+                                : PaginationCursor.ofHistory(ledger, page.next(), reverse)
+                                        .text());
             });
         });
     }

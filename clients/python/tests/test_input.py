@@ -17,7 +17,7 @@ ID = "5f0c3a9e1b7d2c44"
 
 
 def test_every_argument_of_every_call_is_checked(proxied: Client, proxy: Proxy) -> None:
-    calls: list[Any] = [getattr(proxied, name) for name in vars(Client) if not name.startswith("_")]
+    calls: list[Any] = [getattr(proxied, name) for name in dir(Client) if not name.startswith("_")]
     before = len(proxy.seen(""))
     for call in [*calls, Client, Put, Delete]:
         for name in inspect.signature(call).parameters:

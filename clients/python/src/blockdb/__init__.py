@@ -1,9 +1,11 @@
 """A client of BlockDB that checks the proof of what it reads and writes. Begin with `Client`."""
 
+from ._activity import ActivityEntry
 from ._author import Author
 from ._client import Client
 from ._diff import ChangeEvent, ChangeKind, DiffSum, DiffTotals, FieldChange, RecordChange
 from ._file_digest import FileDigest
+from ._listing import Listing, Page
 from ._model import (
     At,
     Commit,
@@ -17,6 +19,7 @@ from ._model import (
     Place,
     Put,
     Table,
+    Value,
     Verdict,
     quote,
 )
@@ -47,6 +50,7 @@ from .errors import (
 )
 
 __all__ = [
+    "ActivityEntry",
     "At",
     "Author",
     "ChangeEvent",
@@ -74,9 +78,11 @@ __all__ = [
     "HistoryError",
     "Keys",
     "LedgerConflictError",
+    "Listing",
     "MalformedAnswerError",
     "NotFoundError",
     "OutcomeUnknownError",
+    "Page",
     "Place",
     "Put",
     "RecordChange",
@@ -89,6 +95,7 @@ __all__ = [
     "UnauthorizedError",
     "UnprovedError",
     "UnreachableError",
+    "Value",
     "Verdict",
     "VerificationError",
     "Watch",

@@ -2,18 +2,19 @@
 
 import os
 import ssl
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import replace
+from collections.abc import Callable, Iterable, Iterator
 from datetime import timedelta
 from functools import partial
 from typing import Literal, TypeVar
 
+from ._activity import ActivityEntry, read_activity
+from ._administration import Administration
 from ._arguments import checked
-from ._author import Author, end_user_fields
+from ._author import Author
 from ._checkpoints import FileStore, MemoryStore
 from ._connection import Pool, Server
-from ._diff import ChangeKind, DiffQuery, DiffTotals, RecordChange, to_kind
-from ._listing import Range
+from ._diff import ChangeKind, DiffQuery, DiffTotals, RecordChange
+from ._listing import Listing, Paging, Range
 from ._model import (
     DEFAULT,
     At,
@@ -21,18 +22,12 @@ from ._model import (
     Data,
     Delete,
     Entry,
-    ErasedRevisions,
-    Erasure,
     Group,
     OnGaps,
-    Policy,
     Put,
-    Table,
+    Value,
     Verdict,
-    read_erased_revisions,
-    read_erasure,
     read_groups,
-    read_table,
     to_bytes,
 )
 from ._moment import Asked
@@ -46,14 +41,14 @@ from ._trust import Trust
 from ._verified_diff import VerifiedDiff
 from ._verifier import Checkpoint
 from ._watch import Watch
-from ._wire import Repeat, Request, encoded, escaped
+from ._wire import encoded
 from ._writer import Writer
 
 T = TypeVar("T")
 
 
 @checked
-class Client:
+class Client(Administration):
     """A client of one server, or of several members of one cluster. Any number of threads can share it.
 
     With `keys`, every read checks the receipt of each entry that it returns, unless you pass `verify=False`. A write
@@ -134,7 +129,7 @@ class Client:
     def put(
         self,
         key: Data,
-        value: Data,
+        value: Value,
         *,
         table: str = DEFAULT,
         ttl: timedelta | None = None,
@@ -146,7 +141,7 @@ class Client:
         verify: bool = False,
         verdict: Verdict | None = None,
     ) -> Commit:
-        """Puts a key, and returns when that is durable.
+        """Puts a key, and returns when that is durable. A mapping is written as JSON, with every digit.
 
         Args:
             ttl: In a versioned table, the revision expires after this time.
@@ -242,86 +237,6 @@ class Client:
         )
         return transact(self._transport, begin, work)
 
-    def erase(
-        self,
-        key: Data,
-        *,
-        sequence: int,
-        reason: str,
-        table: str = DEFAULT,
-        on_behalf_of: str | None = None,
-        reference: str | None = None,
-    ) -> Erasure:
-        """Destroys the value of one revision in an erasable table. Erasing it again has no effect.
-
-        The ledger keeps the reason forever, so it must not name a person.
-        """
-        fields = {"sequence_number": sequence, "reason": reason, **end_user_fields(Author("", on_behalf_of, reference))}
-        return self._transport.call(self._erasure("erase", table, key, fields), read_erasure)
-
-    def erase_revisions(
-        self,
-        key: Data,
-        *,
-        revisions: Literal["all", "older"],
-        reason: str,
-        table: str = DEFAULT,
-        on_behalf_of: str | None = None,
-        reference: str | None = None,
-    ) -> ErasedRevisions:
-        """As `erase`, for all revisions of a record, or with "older" for all but the newest.
-
-        If one of the values cannot be erased, none is. What is written meanwhile stays. After a failure, repeat the
-        call: it erases what is left, and what was written since. A server of 0.3.0 or older refuses it.
-        """
-        fields = {"revisions": revisions, "reason": reason, **end_user_fields(Author("", on_behalf_of, reference))}
-        return self._transport.call(self._erasure("erase/revisions", table, key, fields), read_erased_revisions)
-
-    def _erasure(self, route: str, table: str, key: Data, fields: Mapping[str, object]) -> Request:
-        raw = to_bytes(key)
-        body = {"table": table, "key": raw, "encoding": "base64", **fields}
-        ledger = self._trust.holder(table, raw).id if self._trust else None  # Another database refuses this.
-        return Request(route, {"ledger": ledger}, body, Repeat.SAFE_WRITE)
-
-    # ---- Tables
-
-    def tables(self) -> list[Table]:
-        """All tables. This is not verified."""
-        return self._writer.tables()
-
-    def create_table(
-        self,
-        name: str,
-        *,
-        policy: Policy = "write-once",
-        erasable: bool = False,
-        proved: bool = False,
-        require: str = "",
-    ) -> Table:
-        """Creates a table. One that exists keeps its rule, and `differences` says what is not as asked."""
-        body: dict[str, object] = {"name": name, "policy": policy, "erasable": erasable, "proved": proved}
-        return self._transport.call(self._writer.request("tables", body | {"require": require or None}), read_table)
-
-    def set_proved(self, table: str, proved: bool = True) -> Table:
-        """Switches a table's proofs of state on or off. The server reads its entries in the background."""
-        request = self._writer.request(f"tables/{escaped(table)}", {"proved": proved})
-        return self._transport.call(replace(request, whole_body=True), read_table)
-
-    def set_rule(self, table: str, condition: str) -> Table:
-        """Sets what later values must meet, as in `find`; "" for nothing. Others get the reason `RULE_VIOLATED`."""
-        request = self._writer.request(f"tables/{escaped(table)}", {"require": condition})
-        return self._transport.call(replace(request, repeat=Repeat.UNSAFE_WRITE), read_table)
-
-    def set_implicit_tables(self, allowed: bool) -> None:
-        """Sets whether tables that were not created take writes."""
-        request = self._writer.request("implicit-tables", {"allowed": allowed})
-        self._transport.call(replace(request, repeat=Repeat.UNSAFE_WRITE, whole_body=True), bool)
-
-    def create_index(self, table: str, name: str, fields: str, *, unique: bool = False) -> None:
-        """Declares an index for `find` on fields such as `customer.id, date:desc`. The table must exist."""
-        body: dict[str, object] = {"table": table, "name": name, "fields": fields, "unique": unique}
-        self._transport.call(self._writer.request("indexes", body), bool)
-
     # ---- Reading
 
     def get(
@@ -369,7 +284,7 @@ class Client:
         page_size: int | None = None,
         verify: bool | None = None,
         verdict: Verdict | None = None,
-    ) -> Iterator[Entry]:
+    ) -> Listing[Entry]:
         """The entries with a prefix, or from `start` to before `stop`, at one moment and in the order of their keys.
 
         Only a client with `proved=True` proves that the list is complete, once the iterator has ended.
@@ -379,13 +294,18 @@ class Client:
             Asked.of(at, since_expired),
             self._prover(verify, verdict),
         )
-        if prover and self._proved:
-            if reverse:
-                raise unprovable("a reversed list", "reverse the result, or pass verify=False")
-            return self._proved.scan(prover, wanted, asked, page_size)
-        if prover:
-            return VerifiedRead(prover, table, asked).scan(wanted, reverse, page_size)
-        return self._plain.select("scan", wanted, asked.query, {"reverse": reverse, "limit": page_size})
+
+        def read(paging: Paging) -> Iterator[Entry]:
+            if prover and self._proved:
+                if reverse:
+                    raise unprovable("a reversed list", "reverse the result, or pass verify=False")
+                paging.require_whole("a proved list")
+                return self._proved.scan(prover, wanted, asked, page_size)
+            if prover:
+                return VerifiedRead(prover, table, asked, paging=paging).scan(wanted, reverse, page_size)
+            return self._pages(paging).select("scan", wanted, asked.query, {"reverse": reverse, "limit": page_size})
+
+        return Listing(read)
 
     def find(
         self,
@@ -400,7 +320,7 @@ class Client:
         on_gaps: OnGaps | None = None,
         verify: bool | None = None,
         verdict: Verdict | None = None,
-    ) -> Iterator[Entry]:
+    ) -> Listing[Entry]:
         """The entries whose JSON values fit conditions such as `total >= 1000`. Use `quote` for input from users.
 
         It is not proved that the list is complete or in order, or that its entries fit the conditions.
@@ -411,8 +331,8 @@ class Client:
         if prover and self._proved:
             raise unprovable("find", "scan a prefix, or pass verify=False")
         if prover:
-            return VerifiedRead(prover, table, asked, on_gaps).find(query)
-        return PlainReads(self._transport, on_gaps).select("find", Range(table), asked.query, query)
+            return Listing(lambda paging: VerifiedRead(prover, table, asked, on_gaps, paging).find(query))
+        return Listing(lambda paging: self._pages(paging, on_gaps).select("find", Range(table), asked.query, query))
 
     def groups(
         self,
@@ -474,23 +394,58 @@ class Client:
         key: Data,
         *,
         table: str = DEFAULT,
+        reverse: bool = False,
         at: At | None = None,
         page_size: int | None = None,
         verify: bool | None = None,
         verdict: Verdict | None = None,
-    ) -> Iterator[Entry]:
-        """All revisions of a key, the oldest first, also deletions. Only a verified history takes `at`.
+    ) -> Listing[Entry]:
+        """All revisions of a key, also deletions. The oldest comes first, or with `reverse` the newest.
 
-        Only a client with `proved=True` proves that the list is complete, once the iterator has ended.
+        Only a client with `proved=True` proves that the list is complete, once the iterator has ended. To reverse the
+        list, that client holds all of it in memory. Only a verified history takes `at`.
         """
         raw, asked, prover = to_bytes(key), Asked.of(at), self._prover(verify, verdict)
-        if prover and self._proved:
-            return self._proved.history(prover, table, raw, asked, page_size)
-        if prover:
-            return VerifiedRead(prover, table, asked).history(raw, page_size)
-        if at is not None:
+        if at is not None and not prover:
             raise ValueError("only a verified history takes at")
-        return self._plain.history(table, raw, page_size)
+
+        def read(paging: Paging) -> Iterator[Entry]:
+            if prover and self._proved:
+                paging.require_whole("a proved history")
+                revisions = self._proved.history(prover, table, raw, asked, page_size)
+                return reversed(list(revisions)) if reverse else revisions
+            if prover:
+                return VerifiedRead(prover, table, asked, paging=paging).history(raw, page_size, reverse)
+            return self._pages(paging).history(table, raw, page_size, reverse)
+
+        return Listing(read)
+
+    def activity(
+        self,
+        since: At | None = None,
+        until: At | None = None,
+        *,
+        table: str | None = None,
+        kinds: Iterable[ChangeKind] = (),
+        author: str | None = None,
+        where: str | None = None,
+        changed_field: str | None = None,
+        reference: str | None = None,
+        key_contains: str | None = None,
+        scope: Literal["records", "admin", "all"] = "records",
+        page_size: int | None = None,
+        on_gaps: OnGaps | None = None,
+        verify: bool | None = None,
+    ) -> Listing[ActivityEntry]:
+        """The writes, deletes and erasures of all tables, the newest first. With keys it needs `verify=False`.
+
+        The filters of `diff` apply to single entries. The `scope` "admin" lists changes of rights, rules and keys.
+        """
+        self._check_may_believe("a list of activity", verify)
+        query = DiffQuery.of(Range(DEFAULT), since, until, kinds, author, where, changed_field, page_size).filters()
+        query |= {"table": table, "encoding": "base64", "scope": None if scope == "records" else scope}
+        query |= {"reference": reference or None, "key_contains": key_contains or None}
+        return Listing(lambda paging: self._pages(paging, on_gaps).pages("activity", query, {}, read_activity))
 
     def diff(
         self,
@@ -502,30 +457,34 @@ class Client:
         kinds: Iterable[ChangeKind] = (),
         author: str | None = None,
         where: str | None = None,
+        changed_field: str | None = None,
         page_size: int | None = None,
         on_gaps: OnGaps | None = None,
         verify: bool | None = None,
         verdict: Verdict | None = None,
-    ) -> Iterator[RecordChange]:
+    ) -> Listing[RecordChange]:
         """The records that were added, changed, deleted, expired or erased between two moments, by their keys.
 
         A record is listed if it has an event of one of the `kinds` by the `author`, and if some value that it had in
         the period fits `where`. `author` is a principal or an end user, as in `Author.matches`.
+        With `changed_field`, that event must also have changed or removed this field.
         Only a client with `proved=True` proves that the list is complete. `on_gaps` is as in `find`.
         """
-        period = None if since is None else Asked.of(since), Asked.of(until)
-        query = DiffQuery(Range.of(table, prefix), *period, tuple(map(to_kind, kinds)), author, where, page_size)
+        query = DiffQuery.of(Range.of(table, prefix), since, until, kinds, author, where, changed_field, page_size)
         prover = self._prover(verify, verdict)
-        if prover and self._proved:
+
+        def read(paging: Paging) -> Iterator[RecordChange]:
+            if not prover:
+                return query.changes(self._pages(paging, on_gaps), {})
+            paging.require_whole("a verified diff")
+            if not self._proved:
+                return VerifiedDiff(prover, query, proved=False, on_gaps=on_gaps).listed()
             if where:
                 raise unprovable("conditions", "test the values yourself, or pass verify=False")
             self._proved.locate_transactions()
             return VerifiedDiff(prover, query, proved=True).complete(self._proved)
-        return (
-            VerifiedDiff(prover, query, proved=False, on_gaps=on_gaps).listed()
-            if prover
-            else query.changes(PlainReads(self._transport, on_gaps), {})
-        )
+
+        return Listing(read)
 
     def diff_totals(
         self,
@@ -537,14 +496,14 @@ class Client:
         kinds: Iterable[ChangeKind] = (),
         author: str | None = None,
         where: str | None = None,
+        changed_field: str | None = None,
         sum: str | None = None,
         on_gaps: OnGaps | None = None,
         verify: bool | None = None,
     ) -> DiffTotals:
         """Counts the records of `diff`, and adds up fields before and after. With keys it needs `verify=False`."""
         self._check_may_believe("a count or a sum", verify)
-        period = None if since is None else Asked.of(since), Asked.of(until)
-        query = DiffQuery(Range.of(table, prefix), *period, tuple(map(to_kind, kinds)), author, where)
+        query = DiffQuery.of(Range.of(table, prefix), since, until, kinds, author, where, changed_field, None)
         return query.totals(PlainReads(self._transport, on_gaps), sum)
 
     def watch(
@@ -597,6 +556,9 @@ class Client:
     def checkpoints(self) -> list[Checkpoint]:
         """Fetches, checks and remembers the newest checkpoint of each ledger, in the order of the shards."""
         return [ledger.newest() for ledger in self._required_trust().ledgers()]
+
+    def _pages(self, paging: Paging, on_gaps: OnGaps | None = None) -> PlainReads:
+        return PlainReads(self._transport, on_gaps, paging=paging)
 
     def _prover(self, verify: bool | None, verdict: Verdict | None) -> Prover | None:
         if verdict and verify is False:

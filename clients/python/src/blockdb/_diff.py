@@ -2,14 +2,14 @@
 
 import json
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import MAX_PREC, Context, Decimal
 from typing import Any, Literal, TypeVar, cast, get_args
 
 from ._listing import Range
-from ._model import Entry, now, read_entry, to_time
+from ._model import At, Entry, now, read_entry, read_warnings, to_time
 from ._moment import Asked
 from ._reads import PlainReads
 from ._wire import Fields
@@ -90,10 +90,12 @@ class DiffTotals:
     sums: Mapping[str, DiffSum]
     currencies: frozenset[str]
     """Some that the added values name. With several, a sum may have added euros to dollars."""
+    warnings: tuple[str, ...] = ()
+    """What the server could not search, so that the counts may be too low."""
 
 
-def _flat(value: bytes) -> dict[str, str]:
-    """The JSON of the innermost fields of an object, by their names."""
+def parse_small_object(value: bytes) -> Any:
+    """Numbers become bytes, which keep their digits and are no texts."""
 
     def unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
         if len(dict(pairs)) < len(pairs):
@@ -102,9 +104,18 @@ def _flat(value: bytes) -> dict[str, str]:
 
     if len(value) > VALUE_BYTES_MAX or not value.lstrip().startswith(b"{"):
         raise ValueError("the value is no small object")
-    # Numbers become bytes, which keep their digits and are no texts.
-    parsed = json.loads(value.decode(), object_pairs_hook=unique, parse_float=str.encode, parse_int=str.encode)
-    fields, waiting, names = {}, [("", parsed)], 0
+    return json.loads(
+        value.decode(),
+        object_pairs_hook=unique,
+        parse_float=str.encode,
+        parse_int=str.encode,
+        parse_constant=int,  # It refuses NaN and Infinity, which are no JSON.
+    )
+
+
+def _flat(value: bytes) -> dict[str, str]:
+    """The JSON of the innermost fields of an object, by their names."""
+    fields, waiting, names = {}, [("", parse_small_object(value))], 0
     for path, members in waiting:
         for name, inner in members.items():
             field = path + (name if re.fullmatch(r"[\w$@/-]+", name) else '"' + name.replace('"', '""') + '"')
@@ -142,33 +153,40 @@ class DiffQuery:
     author: str | None = None
     where: str | None = None
     page_size: int | None = None
+    changed_field: str | None = None
+
+    @staticmethod
+    def of(
+        keys: Range,
+        since: At | None,
+        until: At | None,
+        kinds: Iterable[ChangeKind],
+        author: str | None,
+        where: str | None,
+        changed_field: str | None,
+        page_size: int | None,
+    ) -> "DiffQuery":
+        period = None if since is None else Asked.of(since), Asked.of(until)
+        return DiffQuery(keys, *period, tuple(map(to_kind, kinds)), author, where, page_size, changed_field)
+
+    def filters(self) -> dict[str, object]:
+        """The parameters that `activity` takes too."""
+        return {
+            "from": self.since and (self.since.parameter or now().date()),
+            "to": self.until.parameter,
+            "kind": ",".join(self.kinds),
+            "author": self.author,
+            "where": self.where,
+            "changed_field": self.changed_field or None,
+            "limit": self.page_size,
+        }
 
     def pages(self, plain: PlainReads, read: Callable[[Fields], list[T]], more: dict[str, object]) -> Iterator[T]:
         query = self.keys.parameters() | {"from_key": self.keys.start, "to_key": self.keys.stop}
-        query |= {"from": self.since and (self.since.parameter or now().date()), "to": self.until.parameter}
-        query |= {"kind": ",".join(self.kinds), "author": self.author, "where": self.where, "limit": self.page_size}
-        return plain.pages("diff", query | more, {}, read)
+        return plain.pages("diff", query | self.filters() | more, {}, read)
 
     def changes(self, plain: PlainReads, more: dict[str, object]) -> Iterator[RecordChange]:
-        return self.pages(plain, lambda page: list(map(self._read_change, page.objects("changes"))), more)
-
-    def _read_change(self, row: Fields) -> RecordChange:
-        key = self.keys.read_key(row)
-
-        def value(name: str) -> Entry | None:
-            fields, ledger = row.optional(name, dict), row.required("ledger_id", str)
-            return replace(read_entry(Fields(fields), self.keys.table, key), ledger_id=ledger) if fields else None
-
-        return RecordChange(
-            key=key,
-            kind=to_kind(row.required("kind", str)),
-            before=value("before"),
-            after=value("after"),
-            previous=value("previous"),
-            events=tuple(map(_read_event, row.objects("events"))),
-            event_count=row.required("event_count", int),
-            base_sequence=row.optional("base_sequence", int),
-        )
+        return self.pages(plain, lambda page: [read_change(row, self.keys) for row in page.objects("changes")], more)
 
     def totals(self, plain: PlainReads, fields: str | None) -> DiffTotals:
         pages = list(self.pages(plain, _read_totals, {"count": True, "sum": fields}))
@@ -179,9 +197,27 @@ class DiffQuery:
                 add(old.before, more.before), add(old.after, more.after), old.unreadable + more.unreadable
             )
         currencies = frozenset(each for page in pages for each in page.currencies)
-        return DiffTotals(
-            {kind: sum(page.counts[kind] for page in pages) for kind in pages[0].counts}, sums, currencies
-        )
+        counts = {kind: sum(page.counts[kind] for page in pages) for kind in pages[0].counts}
+        return DiffTotals(counts, sums, currencies, pages[0].warnings)
+
+
+def read_change(row: Fields, keys: Range) -> RecordChange:
+    key = keys.read_key(row)
+
+    def value(name: str) -> Entry | None:
+        fields, ledger = row.optional(name, dict), row.required("ledger_id", str)
+        return replace(read_entry(Fields(fields), keys.table, key), ledger_id=ledger) if fields else None
+
+    return RecordChange(
+        key=key,
+        kind=to_kind(row.required("kind", str)),
+        before=value("before"),
+        after=value("after"),
+        previous=value("previous"),
+        events=tuple(map(_read_event, row.objects("events"))),
+        event_count=row.required("event_count", int),
+        base_sequence=row.optional("base_sequence", int),
+    )
 
 
 def _read_event(event: Fields) -> ChangeEvent:
@@ -200,4 +236,5 @@ def _read_totals(page: Fields) -> list[DiffTotals]:
         before, after = (Decimal(each.required(side, str)) for side in ("before", "after"))
         sums[each.required("field", str)] = DiffSum(before, after, each.required("unreadable", int))
     currencies = frozenset(map(str, totals.required("currencies", list)))
-    return [DiffTotals({kind: totals.required(kind, int) for kind in get_args(ChangeKind)}, sums, currencies)]
+    counts = {kind: totals.required(kind, int) for kind in get_args(ChangeKind)}
+    return [DiffTotals(counts, sums, currencies, read_warnings(page))]

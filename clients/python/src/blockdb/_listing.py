@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from typing import TypeVar
+from typing import Generic, TypeVar
 
 from ._model import Data, Entry, read_entry, to_bytes
 from ._wire import Fields
@@ -10,7 +10,65 @@ from .errors import MalformedAnswerError
 
 T = TypeVar("T")
 
-Page = tuple[list[Entry], str | None]
+EntriesAndCursor = tuple[list[Entry], str | None]
+
+
+@dataclass(frozen=True)
+class Page(Generic[T]):
+    """A part of a `Listing`."""
+
+    items: list[T]
+    """There may be few or none, although more follow."""
+    cursor: str | None
+    """Asks for the next page, also in another process. None on the last page."""
+    searched: str = ""
+    warnings: tuple[str, ...] = ()
+
+
+@dataclass
+class Paging:
+    """Which pages a read fetches, and what the server has said about them."""
+
+    one_page: bool = False
+    start: str | None = None
+    following: str | None = None
+    searched: str = ""
+    warnings: tuple[str, ...] = ()
+
+    def require_whole(self, what: str) -> None:
+        if self.one_page:
+            raise ValueError(f"{what} is checked as a whole, and has no cursor: iterate over it, or pass verify=False")
+
+
+class Listing(Iterator[T]):
+    """An iterator that fetches pages as you go. A web application asks for one `page` at a time instead."""
+
+    def __init__(self, read: Callable[[Paging], Iterator[T]]) -> None:
+        self._read, self._paging = read, Paging()
+        self._items = read(self._paging)
+
+    def __next__(self) -> T:
+        return next(self._items)
+
+    def close(self) -> None:
+        """Ends the iteration."""
+        self._items = iter(())
+
+    def page(self, cursor: str | None = None) -> Page[T]:
+        """The first page, or the one for a `Page.cursor` of a call with the same arguments."""
+        paging = Paging(one_page=True, start=cursor or None)
+        items = list(self._read(paging))
+        return Page(items, paging.following, paging.searched, paging.warnings)
+
+    @property
+    def searched(self) -> str:
+        """Once an unverified `diff` or `activity` has fetched a page: what the server has searched, if it says so."""
+        return self._paging.searched
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """As `searched`, for what the server could not search. Show them, because the list may lack entries."""
+        return self._paging.warnings
 
 
 @dataclass(frozen=True)
@@ -38,7 +96,7 @@ class Range:
     def read_entry(self, fields: Fields, *, in_transaction: bool = False) -> Entry:
         return read_entry(fields, self.table, self.read_key(fields), in_transaction=in_transaction)
 
-    def read_page(self, page: Fields, *, in_transaction: bool = False) -> Page:
+    def read_page(self, page: Fields, *, in_transaction: bool = False) -> EntriesAndCursor:
         entries = [self.read_entry(each, in_transaction=in_transaction) for each in with_values(page, "entries")]
         return entries, page.optional("cursor", str)
 
@@ -50,14 +108,16 @@ def with_values(page: Fields, name: str) -> list[Fields]:
     return entries
 
 
-def paged(fetch: Callable[[str | None], tuple[list[T], str | None]]) -> Iterator[T]:
+def paged(fetch: Callable[[str | None], tuple[list[T], str | None]], paging: Paging | None = None) -> Iterator[T]:
     """Fetches the next page when the previous one is used up."""
-    cursor = None
+    paging = paging or Paging()
+    cursor = paging.start
     while True:
         entries, following = fetch(cursor)
         if following is not None and following == cursor:
             raise MalformedAnswerError("the listing makes no progress: the server returned the same cursor again")
         yield from entries
-        if following is None:
+        if following is None or paging.one_page:
+            paging.following = following  # A reader that has stopped within the page gets no cursor.
             return
         cursor = following

@@ -9,6 +9,7 @@ from decimal import Decimal
 from typing import Any, Literal, overload
 
 from ._arguments import checked
+from ._json import to_json
 from ._verifier import WHOLE_TRANSACTIONS
 from ._wire import Fields, given
 
@@ -16,6 +17,9 @@ DEFAULT = "default"
 
 Data = bytes | bytearray | memoryview | str
 """A key or a value. A text stands for its UTF-8."""
+
+Value = Data | Mapping[str, object]
+"""A value. A mapping stands for its JSON, in which a `Decimal` is a number with all its digits."""
 
 Policy = Literal["write-once", "versioned"]
 
@@ -224,7 +228,7 @@ class Put:
     """An operation of a batch, with the arguments of `Client.put`."""
 
     key: Data
-    value: Data
+    value: Value
     _: KW_ONLY
     table: str = DEFAULT
     ttl: timedelta | None = None
@@ -254,6 +258,10 @@ def to_bytes(data: Data) -> bytes:
     return data.encode() if isinstance(data, str) else bytes(data)
 
 
+def value_bytes(value: Value) -> bytes:
+    return to_json(value).encode() if isinstance(value, Mapping) else to_bytes(value)
+
+
 @overload
 def to_time(micros: int) -> datetime: ...
 @overload
@@ -276,7 +284,7 @@ def operation_fields(operation: Put | Delete) -> dict[str, object]:
     fields: dict[str, object] = {"table": operation.table, "key": to_bytes(operation.key), "encoding": "base64"}
     fields["if_sequence"] = operation.if_sequence
     if isinstance(operation, Put):
-        fields |= {"value": to_bytes(operation.value), "if_absent": operation.if_absent}
+        fields |= {"value": value_bytes(operation.value), "if_absent": operation.if_absent}
         if operation.ttl is not None:
             fields["ttl_seconds"], rest = divmod(operation.ttl, timedelta(seconds=1))
             if rest or operation.ttl <= timedelta(0):
@@ -345,6 +353,10 @@ def read_gaps(page: Fields) -> tuple[Gap, ...]:
         Gap(gap.required("field", str), gap.required("missing", int), gap.required("unreadable", int))
         for gap in (page.objects("gaps") if "gaps" in page else ())
     )
+
+
+def read_warnings(page: Fields) -> tuple[str, ...]:
+    return tuple(map(str, page.optional("warnings", list) or ()))
 
 
 def read_groups(page: Fields) -> list[Group]:

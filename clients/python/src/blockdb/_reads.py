@@ -1,11 +1,10 @@
 """Plain and verified reads. In a verified one, the server's answer only says which receipts to fetch."""
 
 from collections.abc import Callable, Iterable, Iterator
-from itertools import takewhile
 from typing import TypeVar
 
-from ._listing import Page, Range, paged, with_values
-from ._model import Entry, Gap, OnGaps, Verdict, read_entry, read_found, read_gaps
+from ._listing import EntriesAndCursor, Paging, Range, paged, with_values
+from ._model import Entry, Gap, OnGaps, Verdict, read_entry, read_found, read_gaps, read_warnings
 from ._moment import Asked, Moment
 from ._prover import Prover, as_answer, exists, in_order, unproved
 from ._transport import Transport
@@ -16,8 +15,15 @@ T = TypeVar("T")
 
 
 class PlainReads:
-    def __init__(self, transport: Transport, on_gaps: OnGaps | None = None, verdict: Verdict | None = None) -> None:
+    def __init__(
+        self,
+        transport: Transport,
+        on_gaps: OnGaps | None = None,
+        verdict: Verdict | None = None,
+        paging: Paging | None = None,
+    ) -> None:
         self._transport, self._on_gaps, self._verdict = transport, on_gaps, verdict
+        self._paging = paging or Paging()
 
     def get(self, table: str, key: bytes, at: dict[str, object]) -> Entry | None:
         request = about_key("get", table, key, **at)
@@ -27,6 +33,8 @@ class PlainReads:
         self, route: str, query: dict[str, object], at: dict[str, object], read: Callable[[Fields], list[T]]
     ) -> Iterator[T]:
         def read_page(page: Fields) -> tuple[list[T], str | None, tuple[Gap, ...] | None]:
+            self._paging.searched = page.optional("searched", str) or ""
+            self._paging.warnings = read_warnings(page)
             silent = "gaps" not in page and str(query.get("where") or "").strip()
             return read(page), page.optional("cursor", str), None if silent else read_gaps(page)
 
@@ -42,31 +50,33 @@ class PlainReads:
                 self._on_gaps(gaps)
             return items, cursor
 
-        return paged(fetch)
+        return paged(fetch, self._paging)
 
     def select(self, route: str, wanted: Range, at: dict[str, object], query: dict[str, object]) -> Iterator[Entry]:
         return self.pages(route, wanted.parameters() | query, at, lambda page: wanted.read_page(page)[0])
 
-    def history(self, table: str, key: bytes, page_size: int | None) -> Iterator[Entry]:
-        def read(page: Fields) -> Page:
+    def history(self, table: str, key: bytes, page_size: int | None, reverse: bool = False) -> Iterator[Entry]:
+        def read(page: Fields) -> EntriesAndCursor:
             revisions = [read_entry(each, table, key) for each in with_values(page, "revisions")]
             return revisions, page.optional("cursor", str)
 
-        def fetch(cursor: str | None) -> Page:
-            request = about_key("history", table, key, cursor=cursor, limit=page_size)
+        def fetch(cursor: str | None) -> EntriesAndCursor:
+            request = about_key("history", table, key, cursor=cursor, limit=page_size, reverse=reverse)
             if cursor:
                 return self._transport.call(request, read)
             return unless_absent(lambda: self._transport.call(request, read)) or ([], None)
 
-        return paged(fetch)
+        return paged(fetch, self._paging)
 
 
 class VerifiedRead:
     """One call. Each entry of its answer is built from a receipt, and compared with the question."""
 
-    def __init__(self, prover: Prover, table: str, asked: Asked, on_gaps: OnGaps | None = None) -> None:
+    def __init__(
+        self, prover: Prover, table: str, asked: Asked, on_gaps: OnGaps | None = None, paging: Paging | None = None
+    ) -> None:
         self._prover = prover
-        self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict)
+        self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict, paging)
         self._table = table
         self._asked = asked
 
@@ -115,17 +125,19 @@ class VerifiedRead:
         for shown in self._plain.select(route, wanted, moment.query, query):
             yield self._within(moment, self._prover.confirm(shown))
 
-    def history(self, key: bytes, page_size: int | None) -> Iterator[Entry]:
+    def history(self, key: bytes, page_size: int | None, reverse: bool) -> Iterator[Entry]:
         ledger = self._prover.trust.holder(self._table, key)
         moment = Moment(self._prover, self._table, self._asked, [ledger])
         self._prover.verdict.unproved.add("complete")
-        previous = -1
-        revisions = map(self._prover.confirm, self._plain.history(self._table, key, page_size))
-        for entry in takewhile(moment.includes, revisions):  # The route knows no moment.
-            if entry.sequence is None or entry.sequence <= previous:
+        previous, step = None, -1 if reverse else 1
+        for entry in map(self._prover.confirm, self._plain.history(self._table, key, page_size, reverse)):
+            if entry.sequence is None or (previous is not None and (entry.sequence - previous) * step <= 0):
                 raise unproved(f"the server lists entry {entry.sequence} twice, or out of order", entry)
             previous = entry.sequence
-            yield entry
+            if moment.includes(entry):  # The route knows no moment.
+                yield entry
+            elif not reverse:
+                break
         self._prover.check_silent([ledger])
 
 

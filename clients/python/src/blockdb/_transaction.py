@@ -12,7 +12,20 @@ from typing import Concatenate, ParamSpec, TypeVar
 from ._arguments import checked
 from ._author import NOBODY, Author, end_user_fields
 from ._listing import Range, paged
-from ._model import DEFAULT, Commit, Data, Delete, Entry, Put, operation_fields, read_commit, read_found, to_bytes
+from ._model import (
+    DEFAULT,
+    Commit,
+    Data,
+    Delete,
+    Entry,
+    Put,
+    Value,
+    operation_fields,
+    read_commit,
+    read_found,
+    to_bytes,
+    value_bytes,
+)
 from ._prover import Prover, as_answer, exists, in_order, only_proved_erasures
 from ._reads import erased_in
 from ._state import ProvedReads, unprovable
@@ -164,10 +177,11 @@ class Transaction:
         return shown
 
     @_whole_or_nothing
-    def put(self, key: Data, value: Data, *, table: str = DEFAULT, ttl: timedelta | None = None) -> None:
+    def put(self, key: Data, value: Value, *, table: str = DEFAULT, ttl: timedelta | None = None) -> None:
         """Puts a key at the commit."""
-        self._write("put", Put(key, value, table=table, ttl=ttl))
-        self._written.add((table, to_bytes(key), to_bytes(value)))
+        raw = value_bytes(value)
+        self._write("put", Put(key, raw, table=table, ttl=ttl))
+        self._written.add((table, to_bytes(key), raw))
 
     @_whole_or_nothing
     def delete(self, key: Data, *, table: str = DEFAULT) -> None:

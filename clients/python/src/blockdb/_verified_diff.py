@@ -6,6 +6,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from ._author import Author
+from ._changed_field import ChangedField
 from ._diff import ChangeEvent, ChangeKind, DiffQuery, RecordChange
 from ._listing import Range
 from ._model import EPOCH, Entry, OnGaps, now, to_time
@@ -25,6 +26,7 @@ class VerifiedDiff:
     def __init__(self, prover: Prover, query: DiffQuery, *, proved: bool, on_gaps: OnGaps | None = None) -> None:
         self._prover, self._query, self._table = prover, query, query.keys.table
         self._proved = proved
+        self._field = ChangedField(query.changed_field) if query.changed_field else None
         self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict)
         since = query.since or Asked(time=EPOCH)
         try:
@@ -94,7 +96,7 @@ class VerifiedDiff:
         prover.verdict.unproved.add("erasures")
         if query.author:
             next(self._hints(query), None)  # Only to refuse a name.
-        erased = {hint.key for hint in self._hints(replace(query, kinds=("erased",), author=None))}
+        erased = {hint.key for hint in self._hints(replace(query, kinds=("erased",), author=None, changed_field=None))}
         for newest in proved.scan(prover, query.keys, end, query.page_size, with_absent=True):
             self._note_expiry(newest)
             expired = exists(newest, self._start_time) != exists(newest, self._end_time)
@@ -115,7 +117,7 @@ class VerifiedDiff:
 
     def _derive(self, key: bytes, sequences: Iterable[int | None]) -> RecordChange | None:
         """What the receipts of some revisions show; None if that is no change that was asked for."""
-        record = _Timeline(self._query)
+        record = _Timeline(self._query, self._field)
         for sequence in sorted({each for each in sequences if each is not None}):
             entry = self._prover.entry(self._table, key, sequence)
             if entry is None:
@@ -137,8 +139,8 @@ class VerifiedDiff:
 class _Timeline:
     """What happens to one record in a period. It takes the revisions in their order, and keeps only a few."""
 
-    def __init__(self, query: DiffQuery) -> None:
-        self._query = query
+    def __init__(self, query: DiffQuery, field: ChangedField | None) -> None:
+        self._query, self._field = query, field
         self._events: deque[ChangeEvent] = deque(maxlen=EVENTS_MAX)
         self._count = 0
         self._is_wanted = False
@@ -172,7 +174,14 @@ class _Timeline:
         self._events.append(ChangeEvent(kind, entry.sequence or 0, time or EPOCH, author))
         self._count += 1
         is_by_author = self._query.author is None or Author.parse(author).matches(self._query.author)
-        self._is_wanted |= kind in (self._query.kinds or (kind,)) and is_by_author
+        self._is_wanted |= kind in (self._query.kinds or (kind,)) and is_by_author and self._changes_field(kind, entry)
+
+    def _changes_field(self, kind: ChangeKind, entry: Entry) -> bool:
+        if self._field is None:
+            return True
+        if kind == "erased" or self._current is None:
+            return False
+        return self._field.differs(self._current, entry if kind == "changed" else None)
 
     def change(self, key: bytes) -> RecordChange | None:
         if not self._is_wanted:

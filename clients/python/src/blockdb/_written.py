@@ -10,7 +10,7 @@ from typing import Any
 from . import _verifier as verifier
 from ._author import Author, end_user_fields
 from ._ledger import Growth, blocks_of
-from ._model import DEFAULT, Commit, Delete, Place, Put, read_commit, to_bytes, to_time
+from ._model import DEFAULT, Commit, Delete, Place, Put, read_commit, to_bytes, to_time, value_bytes
 from ._moment import Asked
 from ._proofs import proving
 from ._prover import Prover, checkpoints_in, exists, unproved
@@ -108,7 +108,7 @@ class WriteCheck:
         if write.if_sequence is not None or (isinstance(write, Put) and write.if_absent):
             self._prover.verdict.unproved.add("conditions")
         if isinstance(write, Put):
-            self._sent[name] = _Sent(to_bytes(write.value), write.ttl, optional=False)
+            self._sent[name] = _Sent(value_bytes(write.value), write.ttl, optional=False)
         else:
             self._sent[name] = _Sent(None, None, optional=put_first)
 

@@ -13,5 +13,6 @@ import "./shards.js";
 import "./proved.js";
 import "./verified.js";
 import "./diff.js";
+import "./history.js";
 import "./file-digest.js";
 import "./testing.js";

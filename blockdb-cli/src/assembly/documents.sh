@@ -5,5 +5,5 @@ cd "$(dirname "$0")/../../.."
 rm -rf "$target"
 for file in *.md docs/*.md docs/*/*.md; do
     mkdir -p "$target/$(dirname "$file")"
-    sed -E 's,\[([^]]*)\]\((\.\./)*(blockdb-[a-z]+|benchmarks|clients)(/[^)]*)?\),\1,g' "$file" >"$target/$file"
+    sed -E 's,\[([^]]*)\]\((\.\./)*(blockdb-[a-z]+|benchmarks|clients|examples)(/[^)]*)?\),\1,g' "$file" >"$target/$file"
 done

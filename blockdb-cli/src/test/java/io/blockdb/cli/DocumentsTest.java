@@ -2,6 +2,7 @@ package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,22 @@ final class DocumentsTest {
         Files.writeString(root.resolve("A.java"), "see " + page + "#top, or " + page + "#gone.");
 
         assertEquals(List.of("A.java -> " + page + "#gone", page + " -> #comment"), MarkdownLinks.broken(root));
+    }
+
+    @Test
+    void theGuidesQuoteTheExamplesTruly() throws Exception {
+        for (String page : Example.pages()) {
+            List<Boolean> quotes = Example.quotesAreTrue(Files.readString(Path.of("..", page)));
+            assertFalse(quotes.contains(false), "copy the false quotes of " + page + " again: " + quotes);
+        }
+    }
+
+    @Test
+    void findsAFalseQuote() throws Exception {
+        for (String page : List.of("embedding.md", "audit-trail.md")) {
+            String changed = Files.readString(Path.of("../docs", page)).replace("cursor", "position");
+            assertTrue(Example.quotesAreTrue(changed).contains(false), page);
+        }
     }
 
     /** The database refuses to show a state in the future. */

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>{@code <!-- not run: REASON -->} leaves it out.
  *   <li>{@code <!-- given CODE -->} runs code first that the text takes for granted. It may have several lines.
+ *   <li>{@code <!-- from examples/FILE -->} says that it quotes lines of a project that {@code examples/check} runs.
  *   <li>The marks in {@link #OF_OTHER_TESTS} give it to another test.
  * </ul>
  *
@@ -68,7 +70,7 @@ record Example(String place, String language, String given, String text) {
             String mark = Objects.requireNonNullElse(block.group(1), "");
             // A build cannot run inside the build.
             boolean builds = block.group(3).startsWith("mvn ");
-            boolean leftOut = builds || mark.matches("not run: .+") || OF_OTHER_TESTS.contains(mark);
+            boolean leftOut = builds || mark.matches("not run: .+|from examples/.+") || OF_OTHER_TESTS.contains(mark);
             if (List.of(languages).contains(block.group(2)) && !leftOut) {
                 String place = page + ":"
                         + markdown.substring(0, block.start(3)).lines().count();
@@ -79,6 +81,21 @@ record Example(String place, String language, String given, String text) {
             }
         }
         return examples;
+    }
+
+    /** For each block of a text that quotes a file: whether that has these lines, however deeply they are indented. */
+    static List<Boolean> quotesAreTrue(String markdown) throws IOException {
+        List<Boolean> results = new ArrayList<>();
+        for (Matcher block = BLOCK.matcher(markdown); block.find(); ) {
+            if (block.group(1) != null && block.group(1).startsWith("from ")) {
+                String source =
+                        "\n" + Files.readString(ROOT.resolve(block.group(1).substring("from ".length())));
+                String quote = block.group(3);
+                results.add(IntStream.range(0, 20)
+                        .anyMatch(depth -> source.contains("\n" + quote.replaceAll("(?m)^(?=.)", " ".repeat(depth)))));
+            }
+        }
+        return results;
     }
 
     /** Moves code from the ports 8080, 8081 and so on to the test's own. Fails if it names any other server. */

@@ -51,6 +51,7 @@ record DiffMethod(RequestLimits requests) {
                         .toArray(RecordChange.Kind[]::new));
         query = request.hasAuthor() ? query.by(request.getAuthor()) : query;
         query = FindMethod.read("where", request.getWhere(), query::where);
+        query = FindMethod.read("changed_field", request.getChangedField(), query::changedField);
         query = request.getKeysOnly() ? query.keysOnly() : query;
         return request.getCount() || !request.getSum().isEmpty()
                 ? FindMethod.read("sum", request.getSum(), query::totals)
@@ -101,7 +102,9 @@ record DiffMethod(RequestLimits requests) {
             totals = totals.plus(result.page().totals());
             DiffResponse.Builder answer = DiffResponse.newBuilder()
                     .setSince(Objects.toString(result.from(), ""))
-                    .setAt(result.to().toString());
+                    .setAt(result.to().toString())
+                    .setSearched(result.notes().searched())
+                    .addAllWarnings(result.notes().warnings());
             DiffTotals filtered = query.output() == DiffQuery.Content.TOTALS
                     ? totals
                     : result.page().totals();
@@ -148,10 +151,9 @@ record DiffMethod(RequestLimits requests) {
             Optional.ofNullable(change.previous()).map(entry).ifPresent(shown::setPrevious);
             List<FieldChange> fields = change.fields();
             for (FieldChange field : fields == null ? List.<FieldChange>of() : fields) {
-                shown.addFields(ChangedField.newBuilder()
-                        .setField(field.field())
-                        .setBefore(Objects.toString(field.before(), ""))
-                        .setAfter(Objects.toString(field.after(), "")));
+                ChangedField.Builder whole = field(field);
+                field.elements().forEach(element -> whole.addElements(field(element)));
+                shown.addFields(whole);
             }
             for (RecordChange.Event event : change.events()) {
                 shown.addEvents(ChangeEvent.newBuilder()
@@ -162,6 +164,13 @@ record DiffMethod(RequestLimits requests) {
                         .setAuthorName(names.getOrDefault(event.author(), "")));
             }
             return shown.setCompared(fields != null).build();
+        }
+
+        private static ChangedField.Builder field(FieldChange field) {
+            return ChangedField.newBuilder()
+                    .setField(field.field())
+                    .setBefore(Objects.toString(field.before(), ""))
+                    .setAfter(Objects.toString(field.after(), ""));
         }
 
         private Entry.Builder entry(byte[] key, RecordChange.Value value) {

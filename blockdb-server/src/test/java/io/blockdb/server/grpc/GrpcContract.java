@@ -211,9 +211,31 @@ abstract class GrpcContract extends GrpcTablesContract {
         assertEquals(ChangeKind.CHANGE_KIND_ADDED, changes.get(5).getKind());
         assertEquals(5, totals.getCountsOrThrow("changed"));
         assertEquals("2.5", totals.getSums(0).getAfter());
+        DiffResponse otherField = client.call(diff.clone().setChangedField("m"), DiffResponse.parser());
+        assertEquals(0, otherField.getCountsOrThrow("changed"));
+        assertEquals(
+                "Searched table diff for changes in the period, of the kind changed, that changed the field m.",
+                otherField.getSearched());
         DiffResponse texts = client.call(diff.setWhere("n = 'x'"), DiffResponse.parser());
         assertEquals(
                 List.of(10L, 10L), List.of(texts.getCompared(), texts.getGaps(0).getUnreadable()));
+    }
+
+    @Test
+    void aDiffComparesArraysAsLists() throws IOException {
+        client.call(CreateTableRequest.newBuilder().setName("diff-lists").setPolicy(Policy.POLICY_VERSIONED));
+        client.call(batch("diff-lists", 0, 1, "{\"lines\":[7,8,9]}"));
+        DiffRequest.Builder diff = DiffRequest.newBuilder().setTable("diff-lists");
+        diff.setSince(client.call(diff, DiffResponse.parser()).getAt());
+        client.call(batch("diff-lists", 0, 1, "{\"lines\":[8,9]}"));
+
+        ChangedRecord order = client.call(diff, DiffResponse.parser()).getChanges(0);
+
+        assertEquals(
+                List.of("lines[1] 7"),
+                order.getFields(0).getElementsList().stream()
+                        .map(each -> each.getField() + " " + each.getBefore())
+                        .toList());
     }
 
     @Test

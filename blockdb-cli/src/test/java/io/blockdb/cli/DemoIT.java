@@ -59,6 +59,10 @@ class DemoIT {
                     List.of("activity?author=ann&from=2026-12-13", "T-874.*office-app.*4400.00.*T-871.*terms_days"),
                     List.of("activity?kind=added&from=2026-03-31&where=date+starts+with+'2026-03'", "INV-2185.*P-1902"),
                     List.of("diff?table=expenses&from=2026-03-31&count=true", "added\":0,\"changed\":2,\"deleted\":1"),
+                    List.of("activity?scope=admin&table=expenses", "Shortened .* from 15 years to 11 years"),
+                    List.of(
+                            "diff?table=expenses&from=2026-03-31&author=jonas",
+                            "\"elements\":..\"field\":\"lines.1.\""),
                     List.of("holds", "tax-audit-2026"),
                     List.of("history/acme/2026-06/P-1901?table=payments", "INV-2183.*maria"),
                     List.of("state/scan?table=payments&prefix=acme/2026-03/", "checkpoint"))) {

@@ -112,15 +112,24 @@ final class DemoDataWriter {
         Operation hold = new Operation.PlaceHold(
                 "tax-audit-2026", PAYMENTS, bytes("acme/"), "the tax office examines the payments of Acme");
         return Map.of(
-                day(4, 9), () -> users.clerk().write(payment(lowered)),
-                day(4, 14), () -> users.bank().write(payment(again)),
+                day(3, 31),
+                this::closeTheQuarter,
+                day(4, 9),
+                () -> users.clerk().write(payment(lowered)),
+                day(4, 14),
+                () -> users.bank().write(payment(again)),
                 day(4, 15),
-                        () -> users.bookkeeper().write(new WriteBatch().delete(PAYMENTS, bytes(again.paymentKey()))),
-                day(5, 6), () -> users.clerk().write(new WriteBatch().delete(INVOICES, bytes(DELETED.invoiceKey()))),
-                day(6, 3), this::letADraftExpire,
-                day(6, 30), () -> settleInATransaction(BY_HAND),
-                day(9, 8), this::eraseACustomer,
-                day(11, 16), () -> users.admin().define(List.of(hold)));
+                () -> users.bookkeeper().write(new WriteBatch().delete(PAYMENTS, bytes(again.paymentKey()))),
+                day(5, 6),
+                () -> users.clerk().write(new WriteBatch().delete(INVOICES, bytes(DELETED.invoiceKey()))),
+                day(6, 3),
+                this::letADraftExpire,
+                day(6, 30),
+                () -> settleInATransaction(BY_HAND),
+                day(9, 8),
+                this::eraseACustomer,
+                day(11, 16),
+                () -> users.admin().define(List.of(hold)));
     }
 
     private Map<LocalDate, Incident> incidentsOfEndUsers() {
@@ -203,6 +212,13 @@ final class DemoDataWriter {
 
     private static WriteBatch payment(Sale sale) {
         return put(new WriteBatch(), PAYMENTS, sale.paymentKey(), sale.paymentJson());
+    }
+
+    /** With a root at this moment, evidence can prove that it shows every later write. */
+    private void closeTheQuarter() throws IOException {
+        for (TableName table : TABLES) {
+            users.admin().db().buildProofs(table, (done, total) -> {});
+        }
     }
 
     private void letADraftExpire() throws IOException {

@@ -189,7 +189,10 @@ public abstract class StoreContract extends OldQueueContract {
         assertEquals(KEYS / 2, activity(all.changedField("n").withoutValues()).size());
         DiffResult diff = read(ReadPoint.NOW).diff(null, DiffQuery.of(table).changedField("n"));
         assertEquals(KEYS / 2, diff.page().changes().size());
-        List<ActivityEntry> rules = activity(all.scope(ActivityQuery.Scope.ADMIN));
+        List<ActivityEntry> rules =
+                activity(all.scope(ActivityQuery.Scope.ADMIN).keyContains("table " + table));
+        // The tests share the store, and another one lists all its rules.
+        store().define(new Operation.SetRule(table, ""), "");
         assertEquals(
                 List.of(
                         "Set the rule of table " + table + " to 'n > 0'",

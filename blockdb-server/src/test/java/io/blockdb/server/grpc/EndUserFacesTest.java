@@ -357,8 +357,11 @@ class EndUserFacesTest {
             assertEquals("d", changedBy("admin", admin));
             assertEquals("b", changedBy("admin", "/" + admin));
             assertEquals("", changedBy("admin", "/anne"));
-            assertEquals("400", changedBy("admin", "anne"));
-            assertEquals("400", changedBy("reader", "shop/ann"));
+            assertEquals("", changedBy("admin", "anne"));
+            assertEquals("", changedBy("reader", "shop/ann"));
+            String hidden = server.get("/api/v1/diff?table=found&author=shop/ann", as("reader"))
+                    .body();
+            assertTrue(hidden.contains("\"warnings\":[\"No principal was searched for 'shop/ann'"), hidden);
             for (String caller : List.of("admin", "shop", "reader")) {
                 assertEquals(
                         caller.equals("reader") ? "" : "shop",

@@ -41,6 +41,7 @@ record AskingWithBadParameters(Asking asking, Description description) {
             }
             case "table", "tables", "refused", "debezium", "file", "author", "on_behalf_of" ->
                 request.with(name, "t".repeat(256));
+            case "reference", "key_contains" -> request.with(name, "t".repeat(257));
             default -> request.with(name, "no such thing");
         }
         Answer answer = request.expect(400);

@@ -145,6 +145,7 @@ public final class ActivityScan {
             table = TableName.of(erased.getOrDefault("table", ""));
             key = Base64.getDecoder().decode(erased.getOrDefault("key", ""));
         }
+        work += (long) key.length * query.keyContains().length() / BYTES_OF_WORK;
         boolean isPut = kind == Kind.ADDED;
         if (!isAmong(query.tables(), table)
                 || !(isWanted(kind) || (isPut && isWanted(Kind.CHANGED)))

@@ -101,7 +101,7 @@ record Example(String place, String language, String given, String text) {
     /** Moves code from the ports 8080, 8081 and so on to the test's own. Fails if it names any other server. */
     String atPort(String code, int... ports) {
         String moved = code;
-        StringJoiner own = new StringJoiner("|", "(http://)?(127\\.0\\.0\\.1|localhost):(", ")");
+        StringJoiner own = new StringJoiner("|", "(https?://)?(127\\.0\\.0\\.1|localhost):(", ")");
         for (int i = 0; i < ports.length; i++) {
             moved = moved.replaceAll("\\b" + (8080 + i) + "\\b", Integer.toString(ports[i]));
             own.add(Integer.toString(ports[i]));

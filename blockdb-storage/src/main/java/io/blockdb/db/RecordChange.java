@@ -2,8 +2,8 @@ package io.blockdb.db;
 
 import io.blockdb.base.Author;
 import io.blockdb.base.KeyText;
+import io.blockdb.base.TimeText;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -81,7 +81,7 @@ public record RecordChange(
     public record Event(Kind kind, long sequence, long timestamp, String author) {
         /** When it has happened. */
         public Instant time() {
-            return Instant.EPOCH.plus(timestamp, ChronoUnit.MICROS);
+            return TimeText.instant(timestamp);
         }
 
         @Override
@@ -114,12 +114,12 @@ public record RecordChange(
             byte @Nullable [] bytes) {
         /** The time of its block. */
         public Instant time() {
-            return Instant.EPOCH.plus(timestamp, ChronoUnit.MICROS);
+            return TimeText.instant(timestamp);
         }
 
         /** When it expires; empty if never. */
         public Optional<Instant> expiry() {
-            return expiresAt == 0 ? Optional.empty() : Optional.of(Instant.EPOCH.plus(expiresAt, ChronoUnit.MICROS));
+            return TimeText.expiry(expiresAt);
         }
 
         /** The beginning of the value, for people. */

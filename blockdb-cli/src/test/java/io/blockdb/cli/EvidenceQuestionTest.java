@@ -133,7 +133,8 @@ final class EvidenceQuestionTest {
         assertSays("add --allow-empty", evidence(1, from));
         assertFalse(Files.exists(temp.resolve("e.html")));
         evidence(0, from + " --allow-empty");
-        assertSays("✓.*no change.*No write: proved up to block", check(0, asked + from));
+        assertSays("may lack entries.*no change.*No write, as counted by", check(0, asked + from));
+        assertSays("count in .* is true", run(0, "verify --evidence ./e.html"));
 
         run(0, "put -t pay k2 {'total':950} --on-behalf-of ann --reference T-1");
         run(0, "delete -t pay k5");
@@ -143,6 +144,7 @@ final class EvidenceQuestionTest {
                 check(0, asked + from));
         assertTrue(decoded().contains("shown") && decoded().contains("\"root\":"), "the search finds text and base64");
         assertFalse(decoded().contains("secret"));
+        assertFalse(decoded().lines().findFirst().orElseThrow().contains("{}"), "JavaScript of 0.3.0 cannot parse it");
         assertSays("answers another question", check(1, asked + from + " --author ann"));
         assertSays("count in .* is true", run(0, "verify --evidence ./e.html"));
 

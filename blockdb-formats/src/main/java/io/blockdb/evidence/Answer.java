@@ -113,7 +113,11 @@ public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
         if (shown() < counted()) {
             return Verdict.FILTERED;
         }
-        return periods().stream().allMatch(period -> period.roots != null && period.roots.fit)
+        // An idle table gets no new root. Its old one fits, but says nothing about the period.
+        boolean idle = counted() == 0;
+        return periods().stream()
+                        .allMatch(period ->
+                                period.roots != null && period.roots.fit && (!idle || period.roots.end >= period.end))
                 ? Verdict.PROVED
                 : Verdict.COUNTED;
     }

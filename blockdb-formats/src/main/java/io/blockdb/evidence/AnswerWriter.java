@@ -89,13 +89,12 @@ public final class AnswerWriter {
         if (start > end) {
             throw new IllegalArgumentException("the period ends before it begins: 'from' must be the earlier moment");
         }
+        // The count may be pending, so it comes before all work that each request would repeat.
+        Checkpoint count =
+                request.complete() && question.kind() != EvidenceQuestion.Kind.FIND ? count(start, end, head) : null;
         AnswerSelector selected = new AnswerSelector(db, request, start, end, bytesMax);
         try {
             selected.select();
-            // The count may be pending, so it comes before the work for the receipts.
-            Checkpoint count = request.complete() && question.kind() != EvidenceQuestion.Kind.FIND
-                    ? count(start, end, head)
-                    : null;
             part.beginning(VERSION, head, request.page(), request.made(), question::write);
             bounds(start, end, head);
             records(selected, head);

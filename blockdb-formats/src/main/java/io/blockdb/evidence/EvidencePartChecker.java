@@ -24,17 +24,16 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateSearch;
 import io.blockdb.proof.StateVerifier;
 import io.blockdb.proof.VerifierKey;
-import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +48,7 @@ final class EvidencePartChecker {
     private final Evidence.Beginning beginning;
     private final Checkpoint head;
     private final EvidenceSelection selection;
-    private final Set<ByteBuffer> shownInStates = new LinkedHashSet<>();
+    private final Set<byte[]> shownInStates = new TreeSet<>(Arrays::compareUnsigned);
 
     /** The line that is not taken yet; empty at the end. */
     private String line;
@@ -167,7 +166,7 @@ final class EvidencePartChecker {
             completeness(revisions);
         }
         List<RevealedKey> shownKeys =
-                shownInStates.stream().map(text -> RevealedKey.in(text.array())).toList();
+                shownInStates.stream().map(RevealedKey::in).toList();
         List<Evidence.Anchor> anchors = new ArrayList<>();
         while (isNext("anchor")) {
             anchors.add(anchor(new JsonReader(take())));
@@ -250,7 +249,7 @@ final class EvidencePartChecker {
         require(isNext("state"), "the last pages of the proof of state are missing");
         StateProof proof = StateProof.parse(take().getBytes(UTF_8));
         ProvedState page = StateVerifier.verify(proof, question, keyring);
-        StateSearch.shownBy(proof, question, page.at()).forEach(text -> shownInStates.add(ByteBuffer.wrap(text)));
+        StateSearch.shownBy(proof, question, page.at()).forEach(shownInStates::add);
         GrowthProof.parse(take().getBytes(UTF_8)).verify(head, page.checkpoint());
         require(
                 page.root().shard() == beginning.shard() && page.root().shards() == beginning.shards(),

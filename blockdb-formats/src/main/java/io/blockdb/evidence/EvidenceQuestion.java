@@ -292,11 +292,16 @@ public record EvidenceQuestion(
         json.writeStringField("kind", kind.toString());
         json.writeStringField("from", from);
         json.writeStringField("to", to);
-        json.writeObjectFieldStart("filters");
-        for (Filter filter : filters) {
-            json.writeStringField(filter.name, filter.text);
+        if (filters.isEmpty()) {
+            // The JavaScript checker of 0.3.0 cannot parse {}. It would call the file invalid, and not too new.
+            json.writeNullField("filters");
+        } else {
+            json.writeObjectFieldStart("filters");
+            for (Filter filter : filters) {
+                json.writeStringField(filter.name, filter.text);
+            }
+            json.writeEndObject();
         }
-        json.writeEndObject();
         json.writeStringField("sum", sum);
         json.writeStringField("group_by", groupBy);
     }
@@ -307,7 +312,9 @@ public record EvidenceQuestion(
         String from = json.field(',', "from").stringOrNull();
         String to = json.field(',', "to").stringOrNull();
         List<Filter> filters = new ArrayList<>();
-        for (String name = json.field(',', "filters").firstName(); name != null; name = json.nextName()) {
+        String first =
+                json.field(',', "filters").acceptNull() ? null : JsonReader.required(json.firstName(), "filters");
+        for (String name = first; name != null; name = json.nextName()) {
             filters.add(new Filter(
                     name,
                     KEY_FILTERS.contains(name) ? Base64.getEncoder().encodeToString(json.bytes()) : json.string()));

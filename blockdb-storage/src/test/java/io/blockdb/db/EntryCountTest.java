@@ -62,6 +62,9 @@ class EntryCountTest {
                 try {
                     counted = counter.count(PAY, 1, db.snapshot().height() + 1);
                 } catch (CheckpointPendingException pending) {
+                    assertTrue(
+                            pending.getMessage().matches(".*is pending: \\d+.*"),
+                            "the command line waits on these words");
                     db.put(PAY, bytes("later " + written++), new byte[0]);
                 }
             }

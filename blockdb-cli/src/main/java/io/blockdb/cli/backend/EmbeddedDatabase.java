@@ -7,7 +7,6 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.BlockDb;
-import io.blockdb.db.CheckpointPendingException;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.Commit;
 import io.blockdb.db.CopyProgress;
@@ -39,7 +38,6 @@ import io.blockdb.service.Maintenance;
 import io.blockdb.service.Replica;
 import io.blockdb.service.Store;
 import io.blockdb.service.StoreException;
-import io.blockdb.service.Task;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -253,24 +251,9 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
                 store(), question, EvidenceRights.EVERYTHING, db.snapshot().timeMicros(), complete);
         List<AnchoredCheckpoint> anchors =
                 AnchorFiles.of(directory, db.checkpoint().origin().ledgerId()).newest();
-        byte[] part = untilCounted(
-                () -> new AnswerWriter(this, EvidenceWriter.Cosigners.NONE, request, EvidenceWriter.BYTES_MAX)
-                        .write(db::checkpoint, anchors));
+        byte[] part = new AnswerWriter(this, EvidenceWriter.Cosigners.NONE, request, EvidenceWriter.BYTES_MAX)
+                .write(db::checkpoint, anchors);
         return EvidencePage.current().around(List.of(part));
-    }
-
-    /** Repeats work while its count is pending. A directory forgets how far it has counted when the command ends. */
-    public static <T> T untilCounted(Task<T> work) throws IOException {
-        for (String progress = ""; ; ) {
-            try {
-                return work.run();
-            } catch (CheckpointPendingException pending) {
-                if (progress.equals(pending.toString())) {
-                    throw pending;
-                }
-                progress = pending.toString();
-            }
-        }
     }
 
     private void prepareEvidence(TableName name, boolean complete) throws IOException {

@@ -6,7 +6,7 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.DatabaseProvider;
-import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.backend.PendingCount;
 import io.blockdb.cli.backend.ShardDirectories;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.options.RemoteShards;
@@ -146,7 +146,7 @@ public final class LedgerRoots {
     public long count(LedgerId ledger, TableName table, long start, long end) throws IOException {
         if (server == null) {
             try (BlockDb db = open(shardOf(ledger))) {
-                return EmbeddedDatabase.untilCounted(() -> db.engine().count(table, start, end));
+                return PendingCount.repeat(() -> db.engine().count(table, start, end));
             }
         }
         Moment now = server.ledger(ledger, false).now();

@@ -3,6 +3,7 @@ package io.blockdb.cli.prove;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.DatabaseProvider;
 import io.blockdb.cli.backend.EmbeddedDatabase;
+import io.blockdb.cli.backend.PendingCount;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.check.EvidenceRows;
 import io.blockdb.cli.check.QuestionOptions;
@@ -27,6 +28,7 @@ import io.blockdb.evidence.RevealedKey;
 import io.blockdb.io.AtomicOutputFile;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
+import io.blockdb.service.Cut;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
@@ -39,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -70,6 +73,9 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli evidence --table payments --prefix 2026-03/ --output march.html"
         })
 public final class EvidenceCommand extends BaseCommand {
+    private static final int REVEALED_LINES_MAX = 20;
+    private static final int REVEALED_PER_LINE = 10;
+
     @Parameters(index = "0", arity = "0..1", paramLabel = "KEY", description = "The key of one record.")
     private @Nullable String key;
 
@@ -178,9 +184,10 @@ public final class EvidenceCommand extends BaseCommand {
         DatabaseProvider source = database();
         byte[] bytes = source.signing(db -> {
             UnknownTable.refuse(db, question.table());
-            return db instanceof RemoteDatabase server
+            return PendingCount.repeat(() -> db instanceof RemoteDatabase server
                     ? server.execute(ProofCalls.evidence(question.table(), parameters(question), !withoutCompleteness))
-                    : embedded(db).evidence(Objects.requireNonNull(source.directory()), question, !withoutCompleteness);
+                    : embedded(db)
+                            .evidence(Objects.requireNonNull(source.directory()), question, !withoutCompleteness));
         });
         Evidence evidence = checked(bytes, question.wholeTable(), question);
         if (evidence.revisions().isEmpty() && !allowEmpty) {
@@ -191,18 +198,22 @@ public final class EvidenceCommand extends BaseCommand {
         save(bytes, evidence);
         Answer answer = Objects.requireNonNull(evidence.answer());
         if (answer.verdict() == Answer.Verdict.COUNTED) {
-            messages()
-                    .note(
-                            answer.periods().stream().allMatch(each -> each.roots() != null)
-                                    ? "the table has no roots at the ends of this period. The nearest period that can be proved is --from "
-                                            + answer.cut(each -> Objects.requireNonNull(each.roots())
-                                                    .start()) + " --to "
-                                            + answer.cut(each -> Objects.requireNonNull(each.roots())
-                                                    .end())
-                                            + ". Next time, run 'checkpoint --roots' when the books close"
-                                    : "a proof needs a proved table, and 'checkpoint --roots' at both ends of the period");
+            messages().note(wayToProof(answer));
         }
         return ExitCode.DONE;
+    }
+
+    private static String wayToProof(Answer counted) {
+        if (counted.periods().stream().allMatch(each -> each.writes() == 0)) {
+            return "a table without writes gets no new root. 'verify --evidence' checks the count in a copy of the ledger";
+        }
+        if (counted.periods().stream().anyMatch(each -> each.roots() == null)) {
+            return "a proof needs a proved table, and 'checkpoint --roots' at both ends of the period";
+        }
+        Cut from = counted.cut(each -> Objects.requireNonNull(each.roots()).start());
+        Cut to = counted.cut(each -> Objects.requireNonNull(each.roots()).end());
+        return "the table has no roots at the ends of this period. The nearest period that can be proved is --from "
+                + from + " --to " + to + ". Next time, run 'checkpoint --roots' when the books close";
     }
 
     private static Map<String, @Nullable String> parameters(EvidenceQuestion question) {
@@ -290,8 +301,13 @@ public final class EvidenceCommand extends BaseCommand {
             return;
         }
         out().line("  Reveals:   " + CountFormat.format(keys.size(), "key") + " of other records, wholly or in part:");
-        for (RevealedKey each : keys) {
-            out().line("               " + Text.shown(each.key()) + (each.whole() ? "" : "…"));
+        // A large table reveals dozens for each record. They must not push the verdict off the screen.
+        int perLine = keys.size() > REVEALED_LINES_MAX ? REVEALED_PER_LINE : 1;
+        for (int first = 0; first < keys.size(); first += perLine) {
+            out().line(" ".repeat(15)
+                    + keys.subList(first, Math.min(keys.size(), first + perLine)).stream()
+                            .map(each -> Text.shown(each.key()) + (each.whole() ? "" : "…"))
+                            .collect(Collectors.joining("  ")));
         }
         out().line("If the recipient must not see these keys, make the file again with --without-completeness.");
     }

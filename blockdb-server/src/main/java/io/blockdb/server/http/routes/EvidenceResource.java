@@ -56,6 +56,7 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
         if (ctx.queryParam(finds ? "to" : "at") != null) {
             throw HttpProblem.invalid("the question find takes at, and the others take from and to");
         }
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         Map<String, String> texts = new HashMap<>();
         for (String name : EvidenceQuestion.PARAMETERS.keySet()) {
             String text = ctx.queryParam(name);
@@ -63,9 +64,7 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
                 texts.put(
                         name,
                         EvidenceQuestion.KEY_FILTERS.contains(name)
-                                ? Base64.getEncoder()
-                                        .encodeToString(
-                                                HttpArguments.encoding(ctx).decode(name, text))
+                                ? Base64.getEncoder().encodeToString(encoding.decode(name, text))
                                 : text);
             }
         }

@@ -243,6 +243,10 @@ public final class Server implements AutoCloseable {
     private StepResult renewCertificates() throws IOException {
         Certificates inUse = Objects.requireNonNull(instance.shown().get());
         Certificates renewed = inUse.renewed(Clocks.calendar().instant());
+        if (renewed == null) {
+            return StepResult.DONE;
+        }
+        // A restart holds this lock while it ends the duty. It does not wait for the step.
         synchronized (this) {
             // SIGHUP may have brought other files meanwhile.
             if (!closed && inUse.equals(instance.shown().get())) {

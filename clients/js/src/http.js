@@ -20,8 +20,8 @@ const TIMER_MAX = 2 ** 31 - 1;
 
 /**
  * The route of a key. The key travels in base64, because fetch removes segments such as ".." from a path.
- * A proxy may merge adjacent slashes, even escaped ones, and so ask for another key. Such a key gets the alphabet for
- * URLs. The others keep the one that 0.3.0 knows.
+ * A proxy may merge adjacent slashes, even escaped ones, so `_key` repeats such a key. A server of 0.3.0 ignores that
+ * parameter, so the caller must still compare the key of the answer.
  *
  * @param {string} route
  * @param {string} table
@@ -30,9 +30,11 @@ const TIMER_MAX = 2 ** 31 - 1;
  * @returns {Call}
  */
 export function keyRoute(route, table, key, query = {}) {
-  const standard = toBase64(key);
-  const segment = `/${standard}`.includes("//") ? standard.replaceAll("/", "_").replaceAll("+", "-") : standard;
-  return { path: `${route}/${encodeURIComponent(segment)}`, query: { table, encoding: "base64", ...query } };
+  const text = toBase64(key);
+  const copy = `/${text}`.includes("//") ? text.replaceAll("/", "_").replaceAll("+", "-") : undefined;
+  // Without escapes, both copies of the longest key fit into a request.
+  const path = `${route}/${copy ? text : encodeURIComponent(text)}`;
+  return { path, query: { table, encoding: "base64", _key: copy, ...query } };
 }
 
 /**

@@ -75,6 +75,9 @@ export function rangeOf(range, reverse = false) {
  * @returns {Page<Entry>}
  */
 export function readPage(page, name, known) {
+  if (known.key && page.has("key") && !equal(page.bytes("key"), known.key)) {
+    throw new TypeError("it is about another key than the one that was asked for");
+  }
   const ledgerId = page.has("cut") ? undefined : page.textIfAny("ledger_id");
   return {
     items: page.list(name).map((item) => readEntry(item, { ledgerId, ...known })),

@@ -57,6 +57,8 @@ class PlainReads:
 
     def history(self, table: str, key: bytes, page_size: int | None, reverse: bool = False) -> Iterator[Entry]:
         def read(page: Fields) -> EntriesAndCursor:
+            if "key" in page and page.binary("key") != key:
+                raise ValueError("it is about a different key than the one requested")
             revisions = [read_entry(each, table, key) for each in with_values(page, "revisions")]
             return revisions, page.optional("cursor", str)
 

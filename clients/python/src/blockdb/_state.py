@@ -16,7 +16,7 @@ from ._proofs import proving
 from ._prover import Prover, without_value
 from ._trust import Trust
 from ._verifier import Revision, StateAnswer, StatePage
-from ._wire import Request, key_segment
+from ._wire import Request, about_key
 from .errors import UnprovedError
 
 PAGE_SIZE_MAX = 1000
@@ -70,18 +70,18 @@ class ProvedReads:
         """With `at_least`, any state of so many blocks will do."""
         question = _question(table, "key", key)
         question.at_least = [at_least] if at_least else []
-        found = list(self._read(prover, question, asked, f"key/{key_segment(key)}", {"at_least": at_least}))
+        found = list(self._read(prover, question, asked, "key", {"at_least": at_least}))
         if found and found[0].state == "withheld":
             raise without_value(found[0])
         return found[0] if found else None
 
     def newest(self, prover: Prover, table: str, key: bytes, asked: Asked) -> Entry | None:
         """The newest revision of a key, also if it is a delete or has expired."""
-        found = list(self._read(prover, _question(table, "key", key), asked, f"key/{key_segment(key)}", {}, True))
+        found = list(self._read(prover, _question(table, "key", key), asked, "key", {}, True))
         return found[0] if found else None
 
     def history(self, prover: Prover, table: str, key: bytes, asked: Asked, page_size: int | None) -> Iterator[Entry]:
-        return self._read(prover, _question(table, "history", key), asked, f"history/{key_segment(key)}", _limit(page_size))
+        return self._read(prover, _question(table, "history", key), asked, "history", _limit(page_size))
 
     def scan(
         self, prover: Prover, wanted: Range, asked: Asked, page_size: int | None, *, with_absent: bool = False
@@ -116,6 +116,9 @@ class ProvedReads:
         late = dict(_late(prover, each) for each in moment.late if question.covers(each.entry))
         answer = StateAnswer(question, trust.keyring())
         query = {"table": question.table, "encoding": "base64", **query}
+        if question.of_one_key:
+            keyed = about_key(route, question.table, question.key)
+            route, query = keyed.route, {**keyed.query, **query}
 
         def entries(index: int, ledger: Ledger) -> Iterator[tuple[Revision, Ledger, str]]:
             waiting = sorted((each for each in late if late[each][0] is ledger), key=verifier.position_of)

@@ -66,16 +66,15 @@ class Request:
 
 
 def about_key(route: str, table: str, key: bytes, **query: object) -> Request:
-    return Request(f"{route}/{key_segment(key)}", {"table": table, "encoding": "base64", **query})
+    """A request with a key in its path.
 
-
-def key_segment(key: bytes) -> str:
-    """A key in a path.
-
-    A proxy may merge adjacent slashes, even escaped ones, and so ask for another key. Such a key gets the alphabet for
-    URLs. The others keep the one that 0.3.0 knows.
+    A proxy may merge adjacent slashes, even escaped ones, so `_key` repeats such a key. A server of 0.3.0 ignores that
+    parameter, so the caller must still compare the key of the answer.
     """
-    return escaped(base64.urlsafe_b64encode(key).decode() if "//" in f"/{encoded(key)}" else key)
+    copy = base64.urlsafe_b64encode(key).decode() if "//" in f"/{encoded(key)}" else None
+    # Without escapes, both copies of the longest key fit into a request.
+    path = f"{route}/{encoded(key) if copy else escaped(key)}"
+    return Request(path, {"table": table, "encoding": "base64", "_key": copy, **query})
 
 
 def given(fields: Mapping[str, object]) -> dict[str, object]:

@@ -2,10 +2,12 @@ package io.blockdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;
+import io.blockdb.client.MalformedAnswerException;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.testing.Nginx;
@@ -20,8 +22,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The clients reach the right record behind an nginx that decodes paths, merges slashes and resolves dots. */
 class NginxClientsTest {
@@ -34,6 +39,18 @@ class NginxClientsTest {
     private static final List<String> KEYS = Stream.concat(
                     BINARY.stream(), TEXTS.stream().map(NginxClientsTest::hex))
             .toList();
+
+    /** Below /db/old, the server does not see the parameter _key. So it acts as 0.3.0 does. */
+    private static final String SITE = """
+            upstream blockdb { server 127.0.0.1:%d; }
+            server {
+                listen 80;
+                large_client_header_buffers 4 256k;
+                if ($request_uri ~ "^/db/old/[^?]*[?](?<before>.*)_key=(?<after>.*)") { set $args "${before}_=$after"; }
+                location /db/ { proxy_pass http://blockdb/; }
+                location /db/old/ { proxy_pass http://blockdb/; }
+            }
+            """;
 
     private Server server;
     private Nginx nginx;
@@ -53,9 +70,7 @@ class NginxClientsTest {
     void start(@TempDir Path temp) throws Exception {
         server = Server.start(ServerConfig.of(Map.of(
                 "server.port", "0", "database.data_dir", temp.resolve("db").toString())));
-        nginx = new Nginx(
-                temp.resolve("nginx"),
-                "server { listen 80; location /db/ { proxy_pass http://127.0.0.1:" + server.port() + "/; } }");
+        nginx = new Nginx(temp.resolve("nginx"), SITE.formatted(server.port()));
         url = "http://127.0.0.1:" + nginx.port() + "/db";
         cli = new CliHarness(temp.resolve("none")).unset("BLOCKDB_DATA_DIR").set("BLOCKDB_URL", url);
         cli.run("table", "create", "t", "--policy", "versioned", "--proved").done();
@@ -98,16 +113,56 @@ class NginxClientsTest {
     }
 
     @Test
-    void commandLine() {
-        String refusal = cli.run("cluster", "remove", "../../t/key/a/b").err();
-        assertTrue(refusal.contains("is a relative path"), refusal);
-        for (String text : TEXTS) {
-            assertEquals(hex(text), cli.run("get", text, "--table", "t").done().strip());
-            cli.run("delete", text, "--table", "t").done();
+    @Tag("full")
+    void theLongestKeyOfOnlySlashesFits() {
+        try (BlockDbClient client = BlockDbClient.builder(url).build()) {
+            Key longest = key("ff".repeat(63_999));
+            client.put(longest, "v");
+            assertEquals("v", client.get(longest).orElseThrow().text());
         }
     }
 
     @Test
+    void anOlderServerGivesAndDeletesNoOtherRecord() {
+        try (BlockDbClient client = BlockDbClient.builder(url + "/old").build()) {
+            Key key = key(BINARY.get(0));
+            assertThrows(MalformedAnswerException.class, () -> client.get(key));
+            assertThrows(
+                    MalformedAnswerException.class,
+                    () -> client.history(key).iterator().next());
+            client.delete(key);
+            assertTrue(client.get(Key.of("t", "a/b")).isPresent());
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void commandLine() {
+        String refusal = cli.run("cluster", "remove", "../../t/key/a/b").err();
+        assertTrue(refusal.contains("is a relative path"), refusal);
+        for (String hex : KEYS) {
+            assertEquals(
+                    hex,
+                    cli.run("get", hex, "--key-encoding", "hex", "--table", "t")
+                            .done()
+                            .strip());
+            cli.run("delete", hex, "--key-encoding", "hex", "--table", "t").done();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"____YS9i?, ffffff612f62", "--__?, fbefff", "YS9i?_key=--__&, 612f62"})
+    @Tag("full")
+    void aPathTakesBase64ForUrlsAndIgnoresTheCopyOfAnotherKey(String asked, String value) throws IOException {
+        try (InputStream in = URI.create(url + "/api/v1/get/" + asked + "table=t&encoding=base64&raw=true")
+                .toURL()
+                .openStream()) {
+            assertEquals(value, new String(in.readAllBytes(), UTF_8));
+        }
+    }
+
+    @Test
+    @Tag("full")
     void python() throws Exception {
         assertPrintsEachValue(Program.PYTHON_FOR_CLIENT.require(), "-c", """
                 import sys, blockdb
@@ -115,10 +170,15 @@ class NginxClientsTest {
                 for db in blockdb.Client(url), blockdb.Client(url, keys=keys), blockdb.Client(url, keys=keys, proved=True):
                     for key in map(bytes.fromhex, names):
                         print(db.get(key, table="t").text, *(entry.text for entry in db.history(key, table="t")))
+                try:
+                    print(list(blockdb.Client(url + "/old").history(bytes.fromhex(names[0]), table="t")))
+                except blockdb.Error as error:
+                    assert "different key" in str(error), error
                 """);
     }
 
     @Test
+    @Tag("full")
     void javaScript() throws Exception {
         assertPrintsEachValue(Program.NODE.require(), "--input-type=module", "-e", """
                 import { BlockDb } from "../clients/js/src/index.js";
@@ -130,10 +190,16 @@ class NginxClientsTest {
                     }
                   }
                 }
+                try {
+                  const old = new BlockDb(`${url}/old`);
+                  for await (const other of old.history(Buffer.from(names[0], "hex"), { table: "t" })) console.log(other);
+                } catch (error) {
+                  if (!error.message.includes("another key")) throw error;
+                }
                 """);
     }
 
-    /** Runs a program that prints get and history of each key: plain, verified and proved. */
+    /** Runs a program that prints get and history of each key: plain, verified and proved. /old must add nothing. */
     private void assertPrintsEachValue(String... command) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.command().addAll(List.of(url, verifierKeys));

@@ -172,7 +172,7 @@ class RemoteTest {
         Result result = cli.run("get", "ff00", "--key-encoding", "hex", "--raw");
         assertArrayEquals(new byte[] {0, (byte) 0xff, '\n'}, result.outBytes());
         assertEquals(
-                "GET /api/v1/get/%2FwA%3D?encoding=base64&table=default",
+                "GET /api/v1/get//wA=?_key=_wA%3D&encoding=base64&table=default",
                 server.last().toString());
     }
 

@@ -62,15 +62,23 @@ public final class ApiRequest {
     }
 
     /**
-     * Appends a key to the path, and names its table. A proxy may merge adjacent slashes, even escaped ones, and so ask
-     * for another key. Such a key gets the alphabet for URLs. The others keep the one that 0.3.0 knows.
+     * Appends a key to the path, and names its table. If a proxy could change the key, {@code _key} repeats it. A server of
+     * 0.3.0 ignores that parameter, so the caller must still compare the key of the answer.
      */
     ApiRequest key(TableName table, byte[] key) {
-        String standard = base64(key);
-        boolean mergeable = standard.startsWith("/") || standard.contains("//");
-        return segment(mergeable ? Base64.getUrlEncoder().encodeToString(key) : standard)
-                .with("encoding", "base64")
-                .with("table", table);
+        if (hasAdjacentSlashes(key)) {
+            // Without escapes, both copies of the longest key fit into a request.
+            path.append('/').append(base64(key));
+            with("_key", Base64.getUrlEncoder().encodeToString(key));
+        } else {
+            segment(base64(key));
+        }
+        return with("encoding", "base64").with("table", table);
+    }
+
+    /** Whether a key's path has slashes that a proxy may merge, even if they are escaped. No key in UTF-8 has. */
+    static boolean hasAdjacentSlashes(byte[] key) {
+        return ("/" + base64(key)).contains("//");
     }
 
     /** Appends a text to the path. A proxy may resolve dots, even escaped ones, and so call another route. */

@@ -80,6 +80,9 @@ public final class EntryCalls {
                 .with("cursor", cursor)
                 .with("limit", limit);
         return request.reading(page -> {
+            if (page.has("key") && !Arrays.equals(key, page.bytes("key"))) {
+                throw new IOException("it is about a different key than the one requested");
+            }
             String ledger = page.text("ledger_id", "");
             return PagedQuery.Page.of(
                     page,

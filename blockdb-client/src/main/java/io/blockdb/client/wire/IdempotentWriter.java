@@ -50,7 +50,9 @@ public final class IdempotentWriter {
     public static ApiCall<WriteResult> call(List<Write> writes, Author onBehalfOf, boolean asBatch) {
         Write first = writes.get(0);
         ApiRequest request;
-        if (asBatch || writes.size() > 1 || first.expected() != null) {
+        // A proxy could turn this key in a path into another one. A batch has its keys in the body.
+        boolean unsafeInPath = first.value() == null && ApiRequest.hasAdjacentSlashes(first.key());
+        if (asBatch || unsafeInPath || writes.size() > 1 || first.expected() != null) {
             request = ApiRequest.post("/api/v1/batch", ApiRequest.Idempotency.SAFE_WRITE, json -> {
                 batch(json, writes);
                 ApiRequest.write(json, onBehalfOf);

@@ -9,6 +9,7 @@ import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.security.AccessGuard;
 import io.javalin.http.Context;
+import org.jspecify.annotations.Nullable;
 
 /** Reads and checks the parameters that are in a request's path and query. */
 public final class HttpArguments {
@@ -50,9 +51,27 @@ public final class HttpArguments {
         byte[] bytes = PercentDecoder.decoded(KEY_IN_PATH, KeyPath.raw(ctx.path()));
         String text = PercentDecoder.utf8(KEY_IN_PATH, bytes);
         if (encoding == JsonByteEncoding.BASE64) {
-            bytes = encoding.decode(KEY_IN_PATH, text.replace('_', '/').replace('-', '+'));
+            bytes = encoding.decode(KEY_IN_PATH, withAllSlashes(standardAlphabet(text), ctx.queryParam("_key")));
         }
         return NameValidator.checkedKey(bytes, "the key");
+    }
+
+    /**
+     * Restores the slashes that a proxy has merged. The clients cannot use the alphabet for URLs in a path, because 0.3.0
+     * refuses it. They send a copy of the key in a parameter that 0.3.0 ignores.
+     *
+     * @param copy counts only if it differs from the path in nothing but adjacent slashes
+     */
+    private static String withAllSlashes(String inPath, @Nullable String copy) {
+        if (copy == null) {
+            return inPath;
+        }
+        String sent = standardAlphabet(copy);
+        return ("/" + sent).replaceAll("/+", "/").equals("/" + inPath) ? sent : inPath;
+    }
+
+    private static String standardAlphabet(String base64) {
+        return base64.replace('_', '/').replace('-', '+');
     }
 
     /** The encoding that the query specifies. */

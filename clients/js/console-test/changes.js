@@ -179,6 +179,6 @@ test("on plain HTTP, an auditor gets a list without marks, and evidence that che
   assert.match(await marks(page, ".mark"), /^(unchecked ?){26}$/);
   await press(page, "acme/2026-03/P-1042");
   await press(page, "See who has changed the record");
-  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
-  assert.match(await textOf(page), /No values.* Changed by jonas/);
+  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome partly");
+  assert.match(await textOf(page), /2 of \d+ writes; .* No values.* Changed by jonas/);
 });

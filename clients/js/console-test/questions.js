@@ -45,9 +45,9 @@ test("the evidence of late changes has the question, and only the rows and sums 
   assert.match(late.keys.join(" "), /^([0-9a-f-]{36} ?){3}$/);
   assert.match(
     late.text,
-    /Changes in table expenses .* After the end of 2026-03-31 UTC .* Filters none .* All 3 writes.* Difference -/,
+    /Changes in table expenses .* After the end of 2026-03-31 UTC .* Filters none .* All 3 writes: proved .* Difference 184\.50/,
   );
-  assert.equal(late.verdict, late.text.includes("writes: proved") ? "outcome valid" : "outcome partly");
+  assert.equal(late.verdict, "outcome valid");
   assert.deepEqual(
     late.text.match(/lines\[\d\] \{[^}]*\} → removed/g)?.map((one) => one.slice(0, 8)),
     ["lines[1]"],
@@ -69,6 +69,12 @@ test("the evidence of late changes has the question, and only the rows and sums 
   assert.deepEqual(expiry.keys, ["cobalt/2026-06/DRAFT-1"]);
 
   await page.context().setOffline(false);
+  await page.goto("/check");
+  const keyText = String(await page.evaluate("localStorage['blockdb trust / keys']"));
+  await page.setInputFiles("#key-file", { name: "key", mimeType: "text/plain", buffer: Buffer.from(keyText) });
+  await page.setInputFiles("#receipt-file", late.path);
+  assert.match(await page.locator(".outcome.valid").innerText(), /valid for your key.*All 3 writes: proved/s);
+
   await visit(page, "table?table=expenses&at=2026-03-31&field=date&test=month&value=2026-03&sum=amount&group=employee");
   const [keys, totals] = [await keysOf(page), await page.locator(".totals td:last-child").allInnerTexts()];
   assert.ok(keys.length > 1 && totals.length > 1);

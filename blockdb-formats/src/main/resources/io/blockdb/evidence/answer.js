@@ -101,7 +101,7 @@ function stepView(part, step) {
   </li>`;
 }
 
-/** A key such as a UUID tells nobody which record it is. So its other fields follow a change. @param {Row} row */
+/** @param {Row} row A key such as a UUID tells nobody which record it is. So the whole value follows a change. */
 const rowView = ({ part, key, steps, after }) => html`<section class="record">
   <header><h3>${keyOf(key)}</h3></header>
   <ol>

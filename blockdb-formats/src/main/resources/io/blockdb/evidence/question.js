@@ -39,8 +39,9 @@ function momentInWords({ heights, time }) {
 }
 
 /** @type {(evidence: Evidence, question: Question) => [string, unknown][]} */
-export function questionInWords({ parts, made }, { kind, from, to, filters }) {
-  const end = to ? momentInWords(to) : `${timeOf(made)}, when this file was made`;
+export function questionInWords({ parts }, { kind, from, to, filters }) {
+  const newest = parts.map(({ head }) => head.size - 1).join(".");
+  const end = to ? momentInWords(to) : `block ${newest}, the newest when this file was made`;
   const names = new Map(parts.flatMap((part) => [...part.names]));
   /** @type {(filter: string[]) => [string, unknown]} */
   const inWords = ([name, text]) => {
@@ -60,6 +61,9 @@ export function questionInWords({ parts, made }, { kind, from, to, filters }) {
 export function serversWordIn({ question, parts }) {
   return [
     question && question.kind !== "find" && "That all erasures and expiries are listed.",
+    !question?.to?.heights &&
+      parts.some(({ answer, head }) => answer?.end === head.size) &&
+      "That the ledger had no later block. Compare its state with a checkpoint that somebody else keeps.",
     question?.filters.length && "That the listed records match the filters.",
     parts.some(({ answer }) => answer?.newest === false) && "That each value was its record’s newest at that moment.",
   ].flatMap((text) => text || []);

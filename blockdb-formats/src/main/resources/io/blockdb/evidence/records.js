@@ -1,6 +1,6 @@
 // Shows the records of checked evidence: who changed what, and when.
 
-import { differences } from "blockdb/src/differences.js";
+import { differences, VALUE_BYTES_MAX } from "blockdb/src/differences.js";
 import { parseAuthor, quotedIfUnusual } from "blockdb/verifier";
 import { html, nothing } from "lit-html";
 import { contents, counted, fieldsOf, fieldValue, hexOf, keyOf, stored, timeOf } from "./values.js";
@@ -74,7 +74,7 @@ export function whole(value) {
  * @param {() => unknown} [otherwise] is shown if they have no fields to compare
  */
 export function difference(before, after, otherwise = () => whole(after)) {
-  const changed = before && differences(before, after);
+  const changed = before && Math.max(before.length, after.length) <= VALUE_BYTES_MAX && differences(before, after);
   if (!changed) {
     return otherwise();
   }

@@ -52,12 +52,12 @@ export function questionOf(params) {
   };
 }
 
-/** @param {URLSearchParams} params */
-function formInWords(params) {
+/** @type {(params: URLSearchParams, path: string) => string[]} */
+function formInWords(params, path) {
   /** @type {Record<string, (value: string) => string>} */
   const words = {
     kind: () => KINDS.get(kindIn(params))?.words ?? "?",
-    table: (table) => `in ${table}`,
+    ...(path === "activity" && { table: (table) => `in ${table}` }),
     from: (moment) => `after ${momentInWords(moment)}`,
     to: (moment) => `until ${momentInWords(moment)}`,
     author: (author) => `by ${author}`,
@@ -146,7 +146,7 @@ export function changeSearch(page, path, fields, records) {
   // With a key, Back also brings the earlier input back.
   return searchView(page, query, columns, go, {
     form: keyed(page, form),
-    asked: formInWords(params),
+    asked: formInWords(params, path),
   });
 }
 

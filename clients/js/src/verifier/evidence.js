@@ -50,11 +50,12 @@ export async function fingerprintOf(key) {
 
 /** @param {string} line */
 function parseBeginning(line) {
-  const fields = fieldsOf(line);
-  const version = numberOf(fields, "evidence");
-  if (version > 3) {
+  // A newer format may have JSON that this parser refuses, so the version is read first.
+  if (Number(/^\{"evidence":([1-9]\d*),/.exec(line)?.[1]) > 3) {
     throw new Unreadable("the file has a newer format than this verifier knows");
   }
+  const fields = fieldsOf(line);
+  const version = numberOf(fields, "evidence");
   const chosen = version === 3 ? ["from", "to", "filters", "sum", "group_by"] : ["key"];
   const rest = ["shard", "shards", "values", "made", "page", "keys", "checkpoint"];
   mustHave(fields, ["evidence", "table", "kind", ...chosen, ...rest]);
@@ -65,7 +66,7 @@ function parseBeginning(line) {
   ];
   const [shard, shards] = [numberOf(fields, "shard"), numberOf(fields, "shards")];
   must(
-    version >= 1 &&
+    [1, 2, 3].includes(version) &&
       /^(?!_)\P{Cc}+$/u.test(table) &&
       encode(table).length <= TABLE_BYTES_MAX &&
       (question || kind === "key" || kind === "prefix") &&

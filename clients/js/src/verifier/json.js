@@ -112,9 +112,6 @@ export class StrictJson {
   object(depth) {
     const fields = new Map();
     this.need(/\{/y, "{");
-    if (depth > 1 && this.take(/\}/y) !== null) {
-      return fields;
-    }
     do {
       const name = this.string();
       must(!fields.has(name), `the field ${name} occurs twice`);

@@ -39,7 +39,7 @@ function parseMoment(fields, name) {
 
 /** @param {Map<string, unknown>} fields of the first line */
 export function parseQuestion(fields) {
-  const [kind, filters] = [stringOf(fields, "kind"), fields.get("filters")];
+  const [kind, filters] = [stringOf(fields, "kind"), fields.get("filters") ?? new Map()];
   const [from, to] = ["from", "to"].map((name) => parseMoment(fields, name));
   must(kind === "diff" || kind === "log" || (kind === "find" && !from), "the question is of no known kind");
   must(filters instanceof Map, "filters is not an object");
@@ -273,7 +273,8 @@ export function selectionOf(answers) {
   }
   const all = ["No write", "The only write"][total] ?? `All ${total} writes`;
   const counted = `as counted by ${signed} ${signed === 1 ? "signer" : "signers"}`;
-  if (answers.some(({ provedBlocks }) => provedBlocks === 0)) {
+  // An idle table gets no new root. Its old one fits, but says nothing about the period.
+  if (answers.some(({ provedBlocks, end }) => provedBlocks === 0 || (total === 0 && provedBlocks < end))) {
     return { word: "counted", sentence: `${all}, ${counted}, but not proved.` };
   }
   const cut = answers.map(({ provedBlocks }) => provedBlocks - 1).join(".");

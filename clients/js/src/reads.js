@@ -321,11 +321,18 @@ export class Reads {
   async *#entries(prover, path, query, options, fits, paging) {
     const { table = "default", signal } = options;
     /** @type {(at?: At) => (cursor?: string) => Promise<Page<Entry>>} */
-    const pagesAt = (at) => (cursor) =>
-      this.#http.json(pageCall(path, { ...query, authors: options.authors }, { ...options, at }, cursor), (page) => {
+    const pagesAt = (at) => async (cursor) => {
+      const call = pageCall(path, { ...query, authors: options.authors }, { ...options, at }, cursor);
+      const read = await this.#http.json(call, (page) => {
         reportGaps(page, options);
         return readPage(page, "entries", { table });
       });
+      // A server of 0.3.0 follows the cursor of another scan out of the range. Asking again would not help.
+      if (path === "scan" && paging?.start && !read.items.every((entry) => fits(entry))) {
+        throw new MalformedAnswerError("the page has a key outside the range; the cursor may belong to another scan");
+      }
+      return read;
+    };
     if (!prover) {
       return yield* listing(pagesAt(options.at), undefined, fits, paging);
     }

@@ -104,6 +104,13 @@ describe("history", { timeout: 240_000 }, () => {
     await assert.rejects(db.history("k", { table, reverse: true }).page(), /out of order/);
   });
 
+  test("a page of a scan has no key outside its range, whatever the server makes of the cursor", async (t) => {
+    const front = await Front.start(t);
+    const entries = [{ key: "a2", value: "", encoding: "text", sequence_number: 1 }];
+    front.answer = () => ({ status: 200, body: JSON.stringify({ success: true, entries }) });
+    await assert.rejects(new BlockDb(front.url).scan({ prefix: "b" }).page("of-a"), /may belong to another scan/);
+  });
+
   test("activity", async (t) => {
     const [{ url, keys }, table] = [await single, "active"];
     const front = await Front.start(t, url);

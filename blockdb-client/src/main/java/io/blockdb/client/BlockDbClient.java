@@ -345,13 +345,15 @@ public final class BlockDbClient implements AutoCloseable {
      * @param cursor of the previous page; null for the first
      */
     public Page<Row> scanPage(Scan scan, @Nullable String cursor) {
-        return runner.call(scan.page(EntryDetail.VALUE, cursor).map(ResultConverter::rows));
+        return scan.requireInRange(
+                runner.call(scan.page(EntryDetail.VALUE, cursor).map(ResultConverter::rows)));
     }
 
     /** Like {@link #scanPage}, without waiting. */
     public CompletableFuture<Page<Row>> scanPageAsync(Scan scan, @Nullable String cursor) {
-        return runner.start(
-                operation -> operation.send(scan.page(EntryDetail.VALUE, cursor).map(ResultConverter::rows)));
+        return runner.start(operation -> operation
+                .send(scan.page(EntryDetail.VALUE, cursor).map(ResultConverter::rows))
+                .thenApply(scan::requireInRange));
     }
 
     /** Like {@link #scan}, but without the values, which the server does not read. */

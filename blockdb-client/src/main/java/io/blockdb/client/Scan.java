@@ -137,6 +137,16 @@ public record Scan(
                 .page(detail, moment(), cursor, pageSize);
     }
 
+    /** A server of 0.3.0 follows the cursor of another scan out of the range. Asking again would not help. */
+    Page<Row> requireInRange(Page<Row> page) {
+        KeyRange range = range();
+        if (!page.items().stream().allMatch(row -> range.contains(row.key().bytes()))) {
+            throw new MalformedAnswerException(
+                    "the page has a key outside the range; the cursor may belong to another scan");
+        }
+        return page;
+    }
+
     ApiCall<PagedQuery.Page> count(@Nullable String cursor) {
         return PagedQuery.scan(TableName.of(table), range(), false, false)
                 .sinceExpired(sinceExpired)

@@ -4,12 +4,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.MemberList;
-import io.blockdb.io.DiskFileSystem;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.log.Generation;
 import io.blockdb.raft.membership.FormerCluster;
+import io.blockdb.raft.membership.RaftDirectory.Marker;
 import io.blockdb.raft.recovery.GenerationArbiter;
 import io.blockdb.raft.recovery.GenerationFile;
 import io.blockdb.raft.recovery.GenerationReport;
@@ -87,8 +87,8 @@ final class GenerationMonitor {
 
     /** Reads what this server remembers. Called when its replicas are open, and before Raft starts. */
     void load() throws IOException {
-        stored = GenerationFile.read(host.files.directory);
-        former.addAll(FormerCluster.addresses(host.files.directory));
+        stored = GenerationFile.read(host.files.disk, host.files.directory);
+        former.addAll(FormerCluster.addresses(host.files.disk, host.files.directory));
     }
 
     private RaftMember first() {
@@ -169,7 +169,7 @@ final class GenerationMonitor {
                 List<String> all = Stream.concat(former.stream(), addresses.stream())
                         .distinct()
                         .toList();
-                new MemberList(ledgerId(), all).write(new DiskFileSystem(), host.files.directory);
+                new MemberList(ledgerId(), all).write(host.files.disk, host.files.directory);
                 former.addAll(addresses);
             }
         }
@@ -209,7 +209,7 @@ final class GenerationMonitor {
     private void exchange(GenerationArbiter current) {
         GenerationReport own = current.report(date());
         Stream.of(
-                        first().joiner().others().stream(),
+                        first().lifecycle.others().stream(),
                         former.stream(),
                         own.rivals().stream().map(Rival::address),
                         pending().stream().map(Contact::address))
@@ -275,7 +275,7 @@ final class GenerationMonitor {
         }
         store();
         enforce(obstacle());
-        if (first().joiner().isReady()) {
+        if (first().lifecycle.serves()) {
             listMembers();
         }
         return StepResult.DONE;
@@ -297,7 +297,7 @@ final class GenerationMonitor {
                     current == null ? List.of() : current.report(date()).rivals();
             if (current != null && !rivals.equals(stored.rivals())) {
                 GenerationFile now = new GenerationFile(current.generation(), rivals);
-                now.write(host.files.directory);
+                now.write(host.files.disk, host.files.directory);
                 stored = now;
             }
         }
@@ -309,15 +309,15 @@ final class GenerationMonitor {
             if (rival == null) {
                 LOG.info("this cluster goes on, and the other one with its ledger stops");
                 for (RaftMember member : host.members()) {
-                    if (member.joiner().isReady()) {
-                        host.files.forks.clear(member.group().shard());
+                    if (member.lifecycle.serves()) {
+                        host.forks.clear(member.group().shard());
                     }
                 }
             } else {
                 String reason = rival.reason(generation());
                 LOG.error("{}", reason);
                 if (rival.verdict().isDefeat()) {
-                    host.files.incarnation().supersede();
+                    host.files.mark(0, Marker.SUPERSEDED);
                     host.members().forEach(member -> member.halt(new IOException(reason)));
                 }
             }
@@ -335,7 +335,7 @@ final class GenerationMonitor {
     /** Compares each replica with the leader of its shard in the other generation. */
     private void locateForks(Rival rival) throws IOException {
         for (MemberInfo server :
-                FormerCluster.ask(host.channels, new MemberList(ledgerId(), List.of(rival.address())), List.of())) {
+                FormerCluster.ask(host.calls, new MemberList(ledgerId(), List.of(rival.address())), List.of())) {
             for (RaftMember member : host.members()) {
                 int shard = member.group().shard();
                 if (Generation.of(server.group()) == rival.generation() && !compared.contains(shard)) {
@@ -370,7 +370,7 @@ final class GenerationMonitor {
                     .toList();
             MemberList now = new MemberList(ledgerId(), addresses);
             if (!addresses.isEmpty() && !now.equals(listed)) {
-                now.write(new DiskFileSystem(), host.config.directory());
+                now.write(host.files.disk, host.config.directory());
                 listed = now;
             }
         }

@@ -78,7 +78,7 @@ final class GenerationSurvey {
         this.host = host;
         this.own = own;
         this.other = other;
-        this.servers = FormerCluster.ask(host.channels, known, List.of());
+        this.servers = FormerCluster.ask(host.calls, known, List.of());
     }
 
     /**

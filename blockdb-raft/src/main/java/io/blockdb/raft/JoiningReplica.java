@@ -1,34 +1,67 @@
 package io.blockdb.raft;
 
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
+import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.catchup.BlockTransfer;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberStatus;
-import io.blockdb.raft.health.ClockSkewMonitor;
-import io.blockdb.raft.membership.GroupJoiner;
-import io.blockdb.raft.signing.DivergenceDetector;
-import io.blockdb.raft.signing.MemberKeys;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.Generation;
+import io.blockdb.raft.membership.LifecycleRunner;
+import io.blockdb.raft.recovery.FormerLog;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.jspecify.annotations.Nullable;
 
-/** What a replica does at each step of its way into a group. */
-record JoiningReplica(
-        RaftMember replica,
-        RaftMember.LedgerInitializer initializer,
-        ClockSkewMonitor clocks,
-        MemberKeys keys,
-        DivergenceDetector divergenceDetector)
-        implements GroupJoiner.Replica {
+/** What a replica does with its ledger at each step of its way into a group. */
+final class JoiningReplica implements LifecycleRunner.Replica {
+    private final RaftMember replica;
+    private final RaftMember.LedgerInitializer initializer;
+    private final RaftHost host;
+    private final int shard;
+
+    /** Null unless the cluster is being recovered. */
+    private volatile @Nullable FormerLog formerLog;
+
+    JoiningReplica(RaftMember replica, RaftMember.LedgerInitializer initializer) throws IOException {
+        this.replica = replica;
+        this.initializer = initializer;
+        this.host = replica.host();
+        this.shard = replica.group().shard();
+        for (Path log : host.files.formerLogs(shard)) {
+            formerLog = new FormerLog(log, host.files.directoryOf(shard), replica.engine());
+        }
+    }
+
+    /** Where the log from before a recovery ends; null if there is none. */
+    FormerLog.@Nullable End formerEnd() {
+        FormerLog log = formerLog;
+        return log == null ? null : log.end();
+    }
+
     @Override
-    public Engine ledger() {
-        return replica.openDatabase().engine();
+    public void watch(Collection<String> addresses) throws IOException {
+        host.generations.watch(addresses);
+    }
+
+    @Override
+    public void replayFormerLog() throws IOException {
+        FormerLog log = formerLog;
+        if (log != null) {
+            log.replay(replica.engine());
+        }
     }
 
     @Override
     public void initializeLedger() throws IOException {
-        clocks.requireTimeOfFounders();
+        replica.clocks.requireTimeOfFounders();
         initializer.initializeLedger(replica);
     }
 
@@ -37,36 +70,97 @@ record JoiningReplica(
         initializer.assist();
     }
 
+    /** Later than the generation that made the newest block, and than the one that is recovered. */
     @Override
-    public void copied(MemberInfo member) throws IOException {
-        replica.host().settings.check(replica.openDatabase().shard().layout());
-        Set<String> names = new HashSet<>(member.names()); // An older release tells no details.
-        member.details().voters().forEach(each -> names.add(each.nodeId()));
-        keys.dropKeysOfOthers(names, member);
+    public long nextGeneration() {
+        LedgerPoint head = replica.engine().head();
+        FormerLog.End former = formerEnd();
+        long micros = Math.max(host.config.clock().micros(), head == null ? 0 : head.timestamp());
+        return 1 + Math.max(micros / 1000, former == null ? 0 : Generation.of(former.groupId()));
     }
 
     @Override
-    public void catchUp() throws IOException, InterruptedException {
+    public void requireBeginningOf(MemberInfo member) throws IOException {
+        try {
+            BlockTransfer.requireBeginningOf(member, replica.channels, replica.engine());
+        } catch (MemberRefusedException e) {
+            recordFork(member);
+            throw e;
+        }
+    }
+
+    @Override
+    public AppliedPoint copy(MemberInfo member, Set<String> others) throws IOException {
+        Engine ledger = replica.engine();
+        long speed = host.settings.moveBytesPerSecond();
+        try {
+            // A follower spares the leader most of the work. But only the leader surely has every block and erasure.
+            if (!member.leads() && BlockTransfer.blocks(ledger) < member.blocks()) {
+                BlockTransfer.fetch(replica.channels, member.raftAddress(), others, ledger, speed);
+            }
+            AppliedPoint point = BlockTransfer.fetch(replica.channels, member.leader(), others, ledger, speed);
+            if (point.index() < 0) {
+                throw new IOException("waiting for " + member.nodeId() + " to form the cluster");
+            }
+            host.settings.check(replica.openDatabase().shard().layout());
+            Set<String> names = new HashSet<>(member.names()); // An older release tells no details.
+            member.details().voters().forEach(each -> names.add(each.nodeId()));
+            replica.keys.dropKeysOfOthers(names, member);
+            return point;
+        } catch (MemberRefusedException e) {
+            recordFork(member);
+            throw e;
+        }
+    }
+
+    /** The cluster of a member has not taken this server's ledger. */
+    private void recordFork(MemberInfo member) throws IOException {
+        boolean forked =
+                member.ledgerId().equals(String.valueOf(replica.engine().ledgerId()));
+        MemberInfo leader = !forked || host.forks.has(shard) || member.leader().isEmpty()
+                ? null
+                : replica.peerDirectory.infoAt(member.leader());
+        if (leader != null) {
+            host.recordFork(shard, leader);
+        }
+    }
+
+    @Override
+    public void recordPoint(RaftGroupId group, AppliedPoint point) throws IOException {
+        point.write(host.files.directoryOf(shard), group);
+    }
+
+    @Override
+    public void catchUp() throws IOException {
         // The members of a former generation may have a majority, so each first looks for a newer one.
         List<MemberStatus> unused = replica.members();
-        clocks.vote();
+        replica.clocks.vote();
         try {
             replica.awaitCurrent().get();
         } catch (ExecutionException e) {
             throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while this member caught up", e);
         }
-        divergenceDetector.requireLeaderHasAll();
-        divergenceDetector.requireMajority();
+        replica.divergenceDetector.requireLeaderHasAll();
+        replica.divergenceDetector.requireMajority();
+        host.generations.requireNotReplaced();
+        host.forks.clear(shard);
+        formerLog = null;
+        if (shard == 0) {
+            host.generations.recordMembers();
+        }
     }
 
     @Override
-    public void entered() {
-        clocks.vote();
+    public void beginServing() {
+        replica.clocks.vote();
         replica.maintainKeys();
     }
 
     @Override
-    public void left() {
-        keys.forget();
+    public void forgetKeys() {
+        replica.keys.forget();
     }
 }

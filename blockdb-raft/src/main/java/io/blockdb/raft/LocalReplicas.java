@@ -10,11 +10,9 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.raft.calls.Calls;
-import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.group.MemberInfo;
-import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.placement.Holder;
 import io.blockdb.raft.placement.ReplicaStatus;
@@ -46,7 +44,6 @@ import org.slf4j.LoggerFactory;
  */
 final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
-    private static final long ANSWER_MILLIS = 5_000;
 
     /** Requests that have found the replica a moment ago get this long to begin. */
     private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -194,7 +191,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private String problem(int shard, RaftMember member) {
         Throwable failure = member.failure() != null ? member.failure() : member.delay();
         if (failure != null) {
-            return host.files.forks.explain(String.valueOf(failure.getMessage()));
+            return host.forks.explain(String.valueOf(failure.getMessage()));
         }
         return stopping || leaving.contains(shard) ? "the replica is stopping" : member.waitingFor();
     }
@@ -255,14 +252,13 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         }
         if (host.member(shard) == null) {
             // A member without its votes must be removed before it joins under the same id.
-            MemberInfo leader =
-                    MemberService.confirm(new MemberChannels(host.channels, shard).to(leaderAddress), ANSWER_MILLIS);
-            if (leader.lists(host.files.self().getId().toString())) {
+            MemberInfo leader = host.calls.ofShard(shard).confirm(leaderAddress);
+            if (leader.lists(host.files.peerId())) {
                 throw stillMember(shard);
             }
             open(shard);
         }
-        require(shard).joiner().invite(leaderAddress);
+        require(shard).lifecycle.invite(leaderAddress);
     }
 
     @Override
@@ -285,7 +281,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     public synchronized void delete(int shard, String leaderAddress) throws IOException {
         RaftMember member = host.member(shard);
         if (member != null && serving(shard) == null) {
-            if (!member.membership().isExcluded(leaderAddress, host.files.self())) {
+            if (!member.lifecycle.isExcluded(leaderAddress)) {
                 throw stillMember(shard);
             }
             discard(shard);
@@ -297,7 +293,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         if (shard == 0 || host.member(shard) == null) {
             return;
         }
-        if (host.files.forks.has(shard)) {
+        if (host.forks.has(shard)) {
             throw new IOException(
                     "shard " + shard + " has another history on " + host.config.nodeId() + ". " + ForkRecords.ADVICE);
         }

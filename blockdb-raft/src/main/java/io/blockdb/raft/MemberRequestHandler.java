@@ -3,7 +3,6 @@ package io.blockdb.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.db.Engine;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
@@ -79,16 +78,12 @@ final class MemberRequestHandler implements MemberService.Handler {
         program = handler;
     }
 
-    private Engine engine() {
-        return member.openDatabase().engine();
-    }
-
     @Override
     public MemberInfo info() {
         AppliedPoint point = member.applied();
-        LedgerPoint head = engine().head();
+        LedgerPoint head = member.engine().head();
         MemberInfo.Details details = new MemberInfo.Details(
-                member.joiner().peerId(),
+                member.host().files.peerId(),
                 member.problem(),
                 member.canLead(),
                 member.canSign(),
@@ -97,8 +92,8 @@ final class MemberRequestHandler implements MemberService.Handler {
                 point == null ? 0 : point.blocks(),
                 head == null ? 0 : head.entries(),
                 member.host().generations.supersededBy(),
-                member.joiner().formerEnd());
-        List<String> upgraded = member.gate().upgraded(member.joiner().peerId());
+                member.joining.formerEnd());
+        List<String> upgraded = member.gate().upgraded(member.host().files.peerId());
         ReplicationGroup group = member.group();
         MemberConfig config = member.host().config;
         RaftServer.Division division = group.division();
@@ -115,11 +110,11 @@ final class MemberRequestHandler implements MemberService.Handler {
                 leader == null ? "" : leader.getAddress(),
                 group.term(),
                 group.peers().stream().map(peer -> peer.getId().toString()).collect(Collectors.joining(" ")),
-                Objects.toString(engine().ledgerId(), ""),
+                Objects.toString(member.engine().ledgerId(), ""),
                 head == null ? 0 : head.blocks(),
                 head == null ? "" : head.lastHash().toString(),
                 config.clock().own().micros(),
-                engine().pendingErasures() > 0 || purge.holdsErased(),
+                member.engine().pendingErasures() > 0 || purge.holdsErased(),
                 erased == null ? 0 : erased.blocks(),
                 details,
                 upgraded,
@@ -169,12 +164,12 @@ final class MemberRequestHandler implements MemberService.Handler {
 
     @Override
     public void invite(String raftAddress) throws IOException {
-        member.joiner().invite(raftAddress);
+        member.lifecycle.invite(raftAddress);
     }
 
     @Override
     public void onRemoved() throws IOException {
-        member.joiner().onRemoved();
+        member.lifecycle.leave();
     }
 
     @Override
@@ -223,7 +218,7 @@ final class MemberRequestHandler implements MemberService.Handler {
     /** The member that asks may be ahead. */
     private void awaitBlocks(long blocks) {
         boolean unused =
-                divergenceDetector.waiters.await(() -> engine().publishedBlocks() >= blocks, COSIGN_WAIT_MILLIS);
+                divergenceDetector.waiters.await(() -> member.engine().publishedBlocks() >= blocks, COSIGN_WAIT_MILLIS);
     }
 
     @Override
@@ -238,12 +233,12 @@ final class MemberRequestHandler implements MemberService.Handler {
 
     @Override
     public void sendBlocks(long fromHeight, BlockSink sink) throws IOException {
-        BlockTransfer.send(engine(), fromHeight, applied(), sink);
+        BlockTransfer.send(member.engine(), fromHeight, applied(), sink);
     }
 
     @Override
     public AppliedPoint applied() {
         AppliedPoint point = member.applied();
-        return point == null ? new AppliedPoint(0, -1, BlockTransfer.blocks(engine())) : point;
+        return point == null ? new AppliedPoint(0, -1, BlockTransfer.blocks(member.engine())) : point;
     }
 }

@@ -10,15 +10,16 @@ import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.calls.ShardHeader;
 import io.blockdb.raft.catchup.BlockTransfer;
 import io.blockdb.raft.clock.AgreedClock;
+import io.blockdb.raft.group.MemberCalls;
 import io.blockdb.raft.group.MemberCondition;
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberThreads;
+import io.blockdb.raft.group.ReplicaHost;
 import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.raft.health.SyncProbe;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.LogFiles;
-import io.blockdb.raft.membership.GroupJoiner;
 import io.blockdb.raft.membership.RaftDirectory;
 import io.blockdb.raft.ratis.AwaitedCommits;
 import io.blockdb.raft.ratis.PatchedRpc;
@@ -58,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread until {@link #start} has returned, then any.
  */
-final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
+final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
 
     final MemberConfig config;
     final ShardSettings settings;
@@ -67,6 +68,8 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
     final SyncProbe probe;
     final GenerationMonitor generations = new GenerationMonitor(this);
     final RaftDirectory files;
+    final ForkRecords forks;
+    final MemberCalls calls;
     final MemberThreads.SharedPools threads;
 
     private final @Nullable GrpcTlsConfig tls;
@@ -86,13 +89,14 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
         ExitUtils.disableSystemExit();
         this.config = config;
         this.settings = settings;
-        ForkRecords forks = new ForkRecords(config.directory(), settings.shards());
+        this.forks = new ForkRecords(config.directory(), settings.shards());
         this.threads = new MemberThreads.SharedPools(settings.shards());
         MemberCredentials credentials = config.credentials();
         this.tls = credentials == null ? null : MemberTls.of(credentials);
         this.channels = new MemberChannels(tls, this::identity);
         this.loops = new EventLoops("blockdb-net-in");
-        this.files = new RaftDirectory(config, forks, channels);
+        this.calls = new MemberCalls(channels);
+        this.files = new RaftDirectory(config, calls);
         this.releases = new PeerVersions(files.directory);
         this.probe = new SyncProbe(config.options().environment().fileSystem(), files.directory);
     }
@@ -113,11 +117,6 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
     }
 
     @Override
-    public RaftDirectory files() {
-        return files;
-    }
-
-    @Override
     public boolean isInCluster() {
         return Objects.requireNonNull(members.get(0)).group().id() != null;
     }
@@ -126,21 +125,6 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
     public boolean hasProblem(int shard) {
         RaftMember member = members.get(shard);
         return member != null && !member.problem().isEmpty();
-    }
-
-    @Override
-    public void requireNotReplaced() throws IOException {
-        generations.requireNotReplaced();
-    }
-
-    @Override
-    public void watch(Collection<String> addresses) throws IOException {
-        generations.watch(addresses);
-    }
-
-    @Override
-    public void recordMembers() {
-        generations.recordMembers();
     }
 
     @Override
@@ -230,7 +214,7 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
     @Override
     public void recordFork(int shard, MemberInfo other) throws IOException {
         Engine own = Objects.requireNonNull(members.get(shard)).openDatabase().engine();
-        files.forks.record(shard, BlockTransfer.findFork(other, new MemberChannels(channels, shard), own));
+        forks.record(shard, BlockTransfer.findFork(other, new MemberChannels(channels, shard), own));
     }
 
     /** All replicas. */
@@ -274,7 +258,7 @@ final class RaftHost implements GroupJoiner.Host, RaftCallFilter.Host {
     /** Has a replica leave its group, and closes it. */
     void remove(int shard) throws IOException {
         RaftMember member = Objects.requireNonNull(members.get(shard));
-        member.joiner().leave();
+        member.lifecycle.leave();
         member.stopServing();
         member.stopThreads();
         member.group().leave();

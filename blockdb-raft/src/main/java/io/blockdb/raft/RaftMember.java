@@ -14,6 +14,7 @@ import io.blockdb.raft.erasure.ErasureTracker;
 import io.blockdb.raft.erasure.LogPurger;
 import io.blockdb.raft.erasure.MemberErasure;
 import io.blockdb.raft.group.LedgerStateMachine;
+import io.blockdb.raft.group.MemberCalls;
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberService;
@@ -31,7 +32,8 @@ import io.blockdb.raft.health.UnreachableFollowerLogger;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.ProposalHeader;
-import io.blockdb.raft.membership.GroupJoiner;
+import io.blockdb.raft.membership.LifecycleRunner;
+import io.blockdb.raft.membership.MemberState;
 import io.blockdb.raft.membership.Membership;
 import io.blockdb.raft.ratis.AwaitedCommits;
 import io.blockdb.raft.reads.LinearizableReads;
@@ -41,7 +43,6 @@ import io.blockdb.raft.signing.QuorumSigner;
 import io.blockdb.raft.upgrade.RulesVersionGate;
 import io.blockdb.raft.writes.Proposer;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -58,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * A member of a cluster: a database whose writes are ordered by Raft and applied on every member. With shards, a
  * server has one for each shard that it holds ({@link ShardedMember}).
  *
- * <p>{@link #start} returns at once. The node then finds its way into a group ({@code BootstrapPlanner}); until it is in, {@link #database}
+ * <p>{@link #start} returns at once. The node then finds its way into a group ({@link LifecycleRunner}); until it is in, {@link #database}
  * throws and {@link #waitingFor} says why.
  *
  * <p>Files: the database's, and {@code raft/} beside them with the Raft log, this member's id and {@link AppliedPoint}.
@@ -69,15 +70,21 @@ public final class RaftMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
 
     private static final long UPKEEP_MILLIS = 1_000;
+    private static final long ROUND_MILLIS = 200;
 
     final DiskMonitor disk;
     final PeerDirectory peerDirectory;
+    final MemberChannels channels;
+    final DivergenceDetector divergenceDetector;
+    final MemberKeys keys;
+    final ClockSkewMonitor clocks;
+    final JoiningReplica joining;
+    final LifecycleRunner lifecycle;
     private final MemberConfig config;
     private final Options options;
     private final Path directory;
     private final RaftHost host;
     private final ReplicationGroup group;
-    private final MemberChannels channels;
     private final QuorumSigner signer;
     private final Membership membership;
     private final FastFailover failover;
@@ -85,12 +92,8 @@ public final class RaftMember implements AutoCloseable {
     private final Proposer proposer;
     private final LinearizableReads reads;
     private final AwaitedCommits awaitedCommits;
-    private final DivergenceDetector divergenceDetector;
-    private final MemberKeys keys;
-    private final GroupJoiner joiner;
     private final SnapshotInstaller snapshotInstaller;
     private final FaultMonitor faultMonitor;
-    private final ClockSkewMonitor clocks;
     private final UnreachableFollowerLogger unreachableFollowers = new UnreachableFollowerLogger();
     private final LogPurger purge;
     private final ErasureTracker erasureTracker;
@@ -132,10 +135,10 @@ public final class RaftMember implements AutoCloseable {
                 new LinearizableReads(group, channels, proposer, config.times().election());
         this.membership = new Membership(
                 group,
-                channels,
+                new MemberCalls(channels),
                 peerDirectory,
-                gate,
-                config.peers(),
+                gate::admit,
+                config,
                 host::votesInCluster,
                 proposer::proposeNothing,
                 keys::retire);
@@ -156,9 +159,9 @@ public final class RaftMember implements AutoCloseable {
                 this, awaitedCommits, membership, divergenceDetector, keys, erasureTracker, purge);
         this.database = open();
         try {
-            Files.createDirectories(directory);
-            JoiningReplica joining = new JoiningReplica(this, initializer, clocks, keys, divergenceDetector);
-            this.joiner = new GroupJoiner(host, joining, group, channels, peerDirectory, membership, workers);
+            host.files.open(shard);
+            this.joining = new JoiningReplica(this, initializer);
+            this.lifecycle = new LifecycleRunner(host.files, joining, group, peerDirectory, host.settings.replicas());
         } catch (IOException | RuntimeException e) {
             BlockDb opened = database;
             try (opened) {
@@ -185,10 +188,6 @@ public final class RaftMember implements AutoCloseable {
         failover.onConnectionLost();
     }
 
-    GroupJoiner joiner() {
-        return joiner;
-    }
-
     RaftHost host() {
         return host;
     }
@@ -201,7 +200,7 @@ public final class RaftMember implements AutoCloseable {
         return membership;
     }
 
-    private Engine engine() {
+    Engine engine() {
         return database.engine();
     }
 
@@ -282,9 +281,9 @@ public final class RaftMember implements AutoCloseable {
     }
 
     void begin() {
-        threads.workers.execute(joiner::run);
+        threads.repeat(ROUND_MILLIS, lifecycle::round);
         threads.everyInWorker(UPKEEP_MILLIS, this::tick);
-        threads.everyInWorker(UPKEEP_MILLIS, () -> clocks.tick(joiner.isReady()));
+        threads.everyInWorker(UPKEEP_MILLIS, () -> clocks.tick(lifecycle.serves()));
         faultMonitor.watchDisk(threads, host.probe);
         threads.everyInWorker(UPKEEP_MILLIS, this::maintainKeys);
         threads.everyInWorker(UPKEEP_MILLIS, this::stepDownIfUnhealthy);
@@ -294,7 +293,7 @@ public final class RaftMember implements AutoCloseable {
         if (group.shard() == 0) {
             threads.everyInWorker(UPKEEP_MILLIS, host.generations.duty::attempt);
         }
-        threads.everyInWorker(UPKEEP_MILLIS, () -> faultMonitor.repair(joiner.isReady()));
+        threads.everyInWorker(UPKEEP_MILLIS, () -> faultMonitor.repair(lifecycle.serves()));
     }
 
     /** Founds the ledger of a new cluster as that of a single server. */
@@ -308,7 +307,7 @@ public final class RaftMember implements AutoCloseable {
     void whileClosed(LedgerInitializer work) throws IOException {
         database.close();
         try {
-            host.files.incarnation().erase();
+            host.files.eraseId();
             work.initializeLedger(this);
         } finally {
             database = open();
@@ -320,10 +319,9 @@ public final class RaftMember implements AutoCloseable {
     /** The part that never waits. */
     private void tick() {
         proposer.abandonOverdue();
-        joiner.tick();
         snapshotInstaller.tick();
         faultMonitor.check();
-        if (joiner.isReady()) {
+        if (lifecycle.serves()) {
             divergenceDetector.tick();
             reads.tick();
             unreachableFollowers.check(group.followers(), group::isLost);
@@ -332,7 +330,7 @@ public final class RaftMember implements AutoCloseable {
     }
 
     void maintainKeys() {
-        if (joiner.isReady() && config.clock().isSet()) {
+        if (lifecycle.serves() && config.clock().isSet()) {
             keys.tick();
         }
     }
@@ -346,7 +344,7 @@ public final class RaftMember implements AutoCloseable {
 
     /** Stops serving and voting until the process ends, and keeps what is on disk. */
     void halt(IOException reason) {
-        joiner.stop(String.valueOf(reason.getMessage()));
+        lifecycle.stop(String.valueOf(reason.getMessage()));
         faultMonitor.fail(reason);
         try {
             group.halt();
@@ -417,21 +415,22 @@ public final class RaftMember implements AutoCloseable {
     /** What this member waits for before it serves; empty once it does. */
     public String waitingFor() {
         String reason = host.generations.pauseReason();
-        if (reason.isEmpty() && !joiner.isReady()) {
-            reason = joiner.waitingFor() + peerDirectory.refusals();
+        MemberState state = lifecycle.state();
+        if (reason.isEmpty() && state.phase() != MemberState.Phase.SERVING) {
+            reason = state.waitingFor() + peerDirectory.refusals();
         } else if (reason.isEmpty()) {
             reason = config.clock().isSet()
                     ? divergenceDetector.pauseReason()
                     : config.clock().refusal();
         }
-        return host.files.forks.explain(reason);
+        return host.forks.explain(reason);
     }
 
     /** Why this member does not serve, cannot apply writes or is not up to date; empty if it is well. */
     public String problem() {
         Throwable cause = failure() != null ? failure() : delay();
         if (cause != null) {
-            return host.files.forks.explain(String.valueOf(cause.getMessage()));
+            return host.forks.explain(String.valueOf(cause.getMessage()));
         }
         String reason = waitingFor();
         reason = reason.isEmpty() ? writeRefusal() : reason;
@@ -564,7 +563,7 @@ public final class RaftMember implements AutoCloseable {
     }
 
     void stopServing() {
-        joiner.stop("this server is stopping");
+        lifecycle.stop("this server is stopping");
         try {
             membership.transferLeadership(true);
         } catch (IOException e) {

@@ -84,8 +84,8 @@ final class ShardBootstrap {
 
     private void form(int shard) throws IOException {
         RaftMember member = host.member(shard);
-        if (member != null && member.group().id() == null) {
-            member.joiner().form();
+        if (member != null) {
+            member.lifecycle.form();
         }
     }
 
@@ -104,7 +104,7 @@ final class ShardBootstrap {
         BootstrapPlanner.Step step = BootstrapPlanner.among(copies);
         RaftMember own = host.member(shard);
         if (step instanceof BootstrapPlanner.Step.Replay replay && isOwn(replay.node()) && own != null) {
-            own.joiner().replayFormerLog();
+            own.joining.replayFormerLog();
         }
         return step instanceof BootstrapPlanner.Step.Form form ? form.node() : null;
     }

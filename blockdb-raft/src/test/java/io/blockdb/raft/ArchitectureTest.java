@@ -35,7 +35,7 @@ class ArchitectureTest {
             Map.entry("writes", List.of("calls", "group", "log", "signing", "upgrade")),
             Map.entry("reads", List.of("calls", "group", "writes")),
             Map.entry("erasure", List.of("calls", "group", "log", "ratis", "writes")),
-            Map.entry("membership", List.of("calls", "catchup", "group", "log", "recovery", "tls", "upgrade")),
+            Map.entry("membership", List.of("calls", "group", "log", "recovery", "tls")),
             Map.entry("health", List.of("calls", "catchup", "clock", "group", "log", "ratis", "writes")));
 
     /** Shards know nothing of Ratis. */
@@ -56,6 +56,13 @@ class ArchitectureTest {
     /** Ways to the internals of Ratis that need no import. */
     private static final Pattern REACHES_INSIDE = Pattern.compile(
             "getDeclared(Field|Method)\\(|getServerRpc\\(|startLeaderElection\\(|synchronized \\(division");
+
+    /** The real files, clocks, random numbers and threads, and all ways to sleep. */
+    private static final Pattern OUTSIDE_ENVIRONMENT = Pattern.compile(String.join(
+            "|",
+            "\\b(Files|FileUtils|FileChannel|DiskFileSystem|LockSupport|Executor\\w*|\\w*Random|randomUUID)\\b",
+            "java\\.io\\.\\w*File|toFile\\(|DurableFile\\.replace\\((?!\\s*disk)|Environment\\.system",
+            "\\b(nanoTime|currentTimeMillis|now|sleep|wait|timedWait|new Thread)\\("));
 
     private static List<Path> classes() throws IOException {
         try (Stream<Path> files = Files.walk(ROOT)) {
@@ -113,6 +120,16 @@ class ArchitectureTest {
                     .filter(use -> !PUBLIC_IN_RATIS.matcher(use.group(1)).matches())
                     .forEach(use -> forbidden.add(file + " uses " + use.group()));
             REACHES_INSIDE.matcher(source).results().forEach(use -> forbidden.add(file + " has " + use.group()));
+        }
+        assertEquals(List.of(), forbidden);
+    }
+
+    @Test
+    void aMembersLifeDependsOnlyOnWhatTheSimulationReplaces() throws IOException {
+        List<String> forbidden = new ArrayList<>();
+        for (Path file : classes()) {
+            String source = packageOf(file).equals("raft.membership") ? Files.readString(file) : "";
+            OUTSIDE_ENVIRONMENT.matcher(source).results().forEach(use -> forbidden.add(file + " has " + use.group()));
         }
         assertEquals(List.of(), forbidden);
     }

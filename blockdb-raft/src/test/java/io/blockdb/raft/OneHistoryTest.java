@@ -14,6 +14,7 @@ import io.blockdb.db.Clocks;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.format.MemberList;
+import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.Environment;
 import io.blockdb.raft.catchup.BlockTransfer;
 import io.blockdb.raft.group.MemberCondition;
@@ -143,7 +144,9 @@ class OneHistoryTest {
     private void awaitListed() {
         await(
                 "c lists all",
-                () -> FormerCluster.addresses(members.directory("c")).size() == 3);
+                () -> FormerCluster.addresses(new DiskFileSystem(), members.directory("c"))
+                                .size()
+                        == 3);
     }
 
     private void awaitDefeat(String name, String why) {
@@ -159,7 +162,7 @@ class OneHistoryTest {
         startWithoutPeers("c");
         awaitProblem("c", "still works");
         members.database("a").put(bytes("refused"), VALUE);
-        assertThrows(IOException.class, () -> FormerCluster.leave(members.directory("c"), null));
+        assertThrows(IOException.class, () -> FormerCluster.leave(new DiskFileSystem(), members.directory("c"), null));
 
         splitOff();
         members.database("c").rotateKey(); // No client's write.

@@ -14,6 +14,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.io.DiskFileSystem;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.catchup.BlockTransfer;
@@ -208,7 +209,9 @@ class RecoveryTest {
         try (Members members = new Members(root, "a")) {
             members.startAll();
 
-            assertEquals(List.of(members.address("a")), FormerCluster.addresses(members.directory("a")));
+            assertEquals(
+                    List.of(members.address("a")),
+                    FormerCluster.addresses(new DiskFileSystem(), members.directory("a")));
         }
     }
 
@@ -221,8 +224,8 @@ class RecoveryTest {
             createTable(members);
             long term = members.member("a").group().term();
             members.stop("a");
-            Path log =
-                    LogFiles.all(members.directory("a").resolve("raft/groups")).get(0);
+            Path log = LogFiles.all(new DiskFileSystem(), members.directory("a").resolve("raft/groups"))
+                    .get(0);
             Files.write(log.resolve("current/raft-meta"), new byte[0]);
 
             members.startAll();

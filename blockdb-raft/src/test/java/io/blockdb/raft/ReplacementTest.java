@@ -206,7 +206,7 @@ final class ReplacementTest {
         RaftMember c = members.member("c");
         await(c::waitingFor, reason -> reason.contains("takes it back"));
         block(0);
-        c.joiner().invite(members.address("a"));
+        c.lifecycle.invite(members.address("a"));
         await("c has entered the group", () -> c.group().id() != null);
         members.stop("c");
         unblock();

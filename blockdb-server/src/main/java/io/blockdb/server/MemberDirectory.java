@@ -1,6 +1,7 @@
 package io.blockdb.server;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.io.DiskFileSystem;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.recovery.PeerFile;
 import io.blockdb.server.config.ClusterSettings;
@@ -57,7 +58,7 @@ final class MemberDirectory {
     /** A recovery replaces a damaged file. */
     private static @Nullable PeerFile read(Path directory, boolean recovers) throws IOException {
         try {
-            return PeerFile.read(directory);
+            return PeerFile.read(new DiskFileSystem(), directory);
         } catch (IOException e) {
             if (recovers) {
                 return null;

@@ -34,8 +34,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: any thread.
  */
 public final class SnapshotInstaller {
-    public static final String MARK = "FETCHING";
-
+    private static final String MARK = "FETCHING";
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstaller.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long LONG_TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(1);

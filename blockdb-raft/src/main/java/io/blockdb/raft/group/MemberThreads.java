@@ -153,6 +153,19 @@ public final class MemberThreads {
         });
     }
 
+    /** Runs a task now, and again after each pause. */
+    public synchronized void repeat(long pauseMillis, Runnable task) {
+        if (!stopped) {
+            work(() -> {
+                run(task);
+                run(() -> {
+                    Future<?> unused =
+                            shared.timer.schedule(() -> repeat(pauseMillis, task), pauseMillis, TimeUnit.MILLISECONDS);
+                });
+            });
+        }
+    }
+
     private void run(Runnable task) {
         try {
             task.run();

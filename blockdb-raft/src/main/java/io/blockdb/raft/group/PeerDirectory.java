@@ -24,11 +24,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks other servers what they hold, and remembers what the members have said. The Raft configuration is the only list of
- * the members; what else is known of them, they say themselves.
+ * the members; what else is known of them, they say themselves. The simulation overrides {@link #infoAt}.
  *
  * <p>Threading: any thread.
  */
-public final class PeerDirectory {
+public class PeerDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(PeerDirectory.class);
 
     /** How long a server has to answer. */

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A peer id is the member's name, a tilde and a random part: a member whose directory was emptied must not vote as if it
  * remembered, so it comes back under another id.
  *
- * <p>Threading: any thread.
+ * <p>Threading: any thread. The simulation overrides the methods that call Ratis; {@code GroupContract} compares the two.
  */
-public final class ReplicationGroup {
+public class ReplicationGroup {
     private static final long CHANGE_TIMEOUT_MILLIS = 30_000;
     private static final long TRANSFER_TIMEOUT_MILLIS = 2_000;
     private static final long LOST_MILLIS = 2_000;
@@ -129,6 +129,10 @@ public final class ReplicationGroup {
     public long term() {
         RaftServer.Division division = division();
         return division == null ? 0 : division.getInfo().getCurrentTerm();
+    }
+
+    public LogState logState() {
+        return LogState.of(division());
     }
 
     public boolean leads() {

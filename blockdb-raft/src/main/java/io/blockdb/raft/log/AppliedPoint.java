@@ -1,6 +1,7 @@
 package io.blockdb.raft.log;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.io.FileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -70,8 +71,8 @@ public record AppliedPoint(long term, long index, long blocks) {
         return new AppliedPoint(in.getLong(), in.getLong(), in.getLong());
     }
 
-    public static void delete(Path directory) throws IOException {
-        Files.deleteIfExists(directory.resolve(FILE_NAME));
+    public static void delete(FileSystem disk, Path directory) throws IOException {
+        DurableFile.delete(disk, directory.resolve(FILE_NAME));
     }
 
     private static int checksum(byte[] bytes) {

@@ -1,13 +1,12 @@
 package io.blockdb.raft.log;
 
-import io.blockdb.io.DiskFileSystem;
+import io.blockdb.io.FileSystem;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.ratis.util.FileUtils;
+import java.util.stream.Stream;
 
 /**
  * Every copy of a shard's Raft log that a server makes. Each may hold a value that is erased later, so only this class
@@ -28,6 +27,7 @@ public final class LogCopies {
     private static final String FORMER = "former";
     private static final String TORN = "torn-";
 
+    private final FileSystem disk;
     private final Path raft;
     private final Path replica;
     private final int shard;
@@ -36,44 +36,67 @@ public final class LogCopies {
      * @param raft the directory of the server
      * @param replica that of its replica of the shard
      */
-    public LogCopies(Path raft, Path replica, int shard) {
+    public LogCopies(FileSystem disk, Path raft, Path replica, int shard) {
+        this.disk = disk;
         this.raft = raft;
         this.replica = replica;
         this.shard = shard;
     }
 
     /** Moves the logs of all shards out of the way of Ratis. */
-    public static void setAside(Path raft, Path groups) throws IOException {
-        Files.move(groups, Files.createTempDirectory(raft, MOVED).resolve(GROUPS));
+    public void setAside(Path groups) throws IOException {
+        move(groups, freeFolder().resolve(GROUPS));
     }
 
     /** Deletes a log. It is set aside first, because Ratis would not start with the half that a crash leaves. */
-    public static void delete(Path raft, Path log) throws IOException {
+    public void delete(Path log) throws IOException {
         synchronized (LogCopies.class) {
-            Path folder = Files.createTempDirectory(raft, MOVED);
-            Files.move(log, Files.createDirectory(folder.resolve(GROUPS)).resolve(log.getFileName()));
-            new DiskFileSystem().syncDirectory(raft.resolve(GROUPS));
-            FileUtils.deleteFully(folder);
+            Path folder = freeFolder();
+            move(log, folder.resolve(GROUPS).resolve(log.getFileName()));
+            deleteTree(folder);
         }
     }
 
     /** As {@link #setAside}, to where {@link #former} finds them. */
-    public static void setAsideAsFormer(Path raft, Path groups) throws IOException {
-        giveUpFormer(raft);
-        Files.move(groups, Files.createDirectories(raft.resolve(FORMER)).resolve(GROUPS));
+    public void setAsideAsFormer(Path groups) throws IOException {
+        giveUpFormer();
+        move(groups, raft.resolve(FORMER).resolve(GROUPS));
     }
 
     /** Sets the logs of an earlier recovery aside, so that {@link #former} does not find them. */
-    public static void giveUpFormer(Path raft) throws IOException {
+    public void giveUpFormer() throws IOException {
         Path former = raft.resolve(FORMER).resolve(GROUPS);
-        if (Files.exists(former)) {
-            setAside(raft, former);
+        if (disk.exists(former)) {
+            setAside(former);
         }
+    }
+
+    private Path freeFolder() throws IOException {
+        int number = 1;
+        while (disk.exists(raft.resolve(MOVED + number))) {
+            number++;
+        }
+        return raft.resolve(MOVED + number);
+    }
+
+    private void move(Path from, Path to) throws IOException {
+        disk.createDirectories(DurableFile.parent(to));
+        disk.move(from, to);
+        disk.syncDirectory(DurableFile.parent(to));
+        disk.syncDirectory(DurableFile.parent(from));
+    }
+
+    /** Follows no symbolic link. */
+    private void deleteTree(Path path) throws IOException {
+        for (Path child : disk.linkTarget(path) == null ? list(disk, path, "") : List.<Path>of()) {
+            deleteTree(child);
+        }
+        disk.delete(path);
     }
 
     /** The log of this shard from before a recovery, if there is one. */
     public List<Path> former() throws IOException {
-        return LogFiles.ofShard(raft.resolve(FORMER).resolve(GROUPS), shard);
+        return LogFiles.ofShard(disk, raft.resolve(FORMER).resolve(GROUPS), shard);
     }
 
     /** Keeps the content of a file that is about to be cut. Returns the copy. */
@@ -87,7 +110,7 @@ public final class LogCopies {
 
     public void deleteAll() throws IOException {
         for (Path copy : ofFiles()) {
-            FileUtils.deleteFully(copy);
+            deleteTree(copy);
         }
         deleteLogs();
     }
@@ -96,40 +119,44 @@ public final class LogCopies {
     public void deleteLogs() throws IOException {
         synchronized (LogCopies.class) { // The replicas of a server share the folders.
             for (Path log : ofLogs()) {
-                FileUtils.deleteFully(log);
+                deleteTree(log);
             }
             for (Path folder : folders()) {
-                if (LogFiles.all(folder.resolve(GROUPS)).isEmpty()) {
-                    FileUtils.deleteFully(folder);
+                if (LogFiles.all(disk, folder.resolve(GROUPS)).isEmpty()) {
+                    deleteTree(folder);
                 }
             }
         }
     }
 
     private List<Path> ofFiles() throws IOException {
-        return list(replica, "{" + TORN + ",log-behind-ledger-}*");
+        return list(disk, replica, TORN, "log-behind-ledger-");
     }
 
     private List<Path> ofLogs() throws IOException {
         List<Path> logs = new ArrayList<>();
         synchronized (LogCopies.class) {
             for (Path folder : folders()) {
-                logs.addAll(LogFiles.ofShard(folder.resolve(GROUPS), shard));
+                logs.addAll(LogFiles.ofShard(disk, folder.resolve(GROUPS), shard));
             }
         }
         return logs;
     }
 
     private List<Path> folders() throws IOException {
-        return list(raft, "{" + MOVED + "*," + FORMER + "}");
+        List<Path> folders = list(disk, raft, MOVED);
+        if (disk.exists(raft.resolve(FORMER))) {
+            folders.add(raft.resolve(FORMER));
+        }
+        return folders;
     }
 
-    /** The entries of a directory that match a pattern; none if it does not exist. */
-    public static List<Path> list(Path directory, String glob) throws IOException {
+    /** The entries of a directory whose names have one of some prefixes; none if it does not exist. */
+    public static List<Path> list(FileSystem disk, Path directory, String... prefixes) throws IOException {
         List<Path> found = new ArrayList<>();
-        if (Files.isDirectory(directory)) {
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
-                entries.forEach(found::add);
+        for (String name : disk.isDirectory(directory) ? disk.list(directory) : List.<String>of()) {
+            if (Stream.of(prefixes).anyMatch(name::startsWith)) {
+                found.add(directory.resolve(name));
             }
         }
         return found;

@@ -1,5 +1,7 @@
 package io.blockdb.raft.log;
 
+import io.blockdb.io.DiskFileSystem;
+import io.blockdb.io.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,6 +15,7 @@ import org.apache.ratis.protocol.RaftGroupId;
  */
 public final class LogFiles {
     private static final Pattern FILE_NAME = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
+    private static final Pattern GROUP_NAME = Pattern.compile(".{8}-.{4}-.{4}-.{4}-.{12}");
 
     private LogFiles() {}
 
@@ -30,12 +33,15 @@ public final class LogFiles {
     }
 
     /** The directories of all groups in a directory. */
-    public static List<Path> all(Path groups) throws IOException {
-        return LogCopies.list(groups, "????????-????-????-????-????????????");
+    public static List<Path> all(FileSystem disk, Path groups) throws IOException {
+        return LogCopies.list(disk, groups, "").stream()
+                .filter(log ->
+                        GROUP_NAME.matcher(String.valueOf(log.getFileName())).matches())
+                .toList();
     }
 
-    public static List<Path> ofShard(Path groups, int shard) throws IOException {
-        return all(groups).stream()
+    public static List<Path> ofShard(FileSystem disk, Path groups, int shard) throws IOException {
+        return all(disk, groups).stream()
                 .filter(log -> GroupIds.shardOf(groupOf(log)) == shard)
                 .toList();
     }
@@ -49,7 +55,7 @@ public final class LogFiles {
      * listing of Ratis deletes an open file that is still empty.
      */
     public static boolean haveEntryUpTo(Path current, long index) throws IOException {
-        return LogCopies.list(current, "log_*").stream()
+        return LogCopies.list(new DiskFileSystem(), current, "log_").stream()
                 .map(file -> FILE_NAME.matcher(file.getFileName().toString()))
                 .anyMatch(name -> name.matches() && Long.parseLong(name.group(1)) <= index);
     }

@@ -1,32 +1,42 @@
 package io.blockdb.raft.membership;
 
 import io.blockdb.db.format.MemberList;
-import io.blockdb.io.DiskFileSystem;
+import io.blockdb.io.FileSystem;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.RecipientId;
+import io.blockdb.raft.group.MemberCalls;
+import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberInfo;
-import io.blockdb.raft.group.MemberService;
+import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.log.LogFiles;
 import io.blockdb.raft.tls.MemberCredentials;
 import io.blockdb.raft.tls.MemberTls;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the members that a data directory names whether their cluster still works, before a server replaces it. */
+/** Asks whether the cluster of a data directory still works, before its server replaces it or gives up its votes. */
 public final class FormerCluster {
     private static final Logger LOG = LoggerFactory.getLogger(FormerCluster.class);
     private static final long ANSWER_MILLIS = 3_000;
+    private static final long RETRY_MILLIS = 200;
+
+    /** The others may be electing a leader just now. */
+    private static final long LEADERS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private FormerCluster() {}
 
@@ -35,17 +45,18 @@ public final class FormerCluster {
      *
      * @throws IOException if its cluster still works
      */
-    public static void leave(Path directory, @Nullable MemberCredentials credentials) throws IOException {
+    public static void leave(FileSystem disk, Path directory, @Nullable MemberCredentials credentials)
+            throws IOException {
         try (MemberChannels channels = new MemberChannels(
                 credentials == null ? null : MemberTls.of(credentials), shard -> RecipientId.UNKNOWN)) {
-            requireStopped(channels, directory, List.of());
+            requireStopped(new MemberCalls(channels), disk, directory, List.of());
         }
-        Files.deleteIfExists(directory.resolve(MemberList.FILE_NAME));
+        DurableFile.delete(disk, directory.resolve(MemberList.FILE_NAME));
     }
 
     /** The Raft addresses that a directory names. */
-    public static List<String> addresses(Path directory) throws IOException {
-        MemberList members = MemberList.read(new DiskFileSystem(), directory);
+    public static List<String> addresses(FileSystem disk, Path directory) throws IOException {
+        MemberList members = MemberList.read(disk, directory);
         return members == null ? List.of() : members.addresses();
     }
 
@@ -56,9 +67,10 @@ public final class FormerCluster {
      * @throws MemberRefusedException if it has a leader
      * @throws IOException if it may have one soon
      */
-    static void requireStopped(MemberChannels channels, Path directory, List<String> except) throws IOException {
-        MemberList members = MemberList.read(new DiskFileSystem(), directory);
-        List<MemberInfo> running = members == null ? List.of() : ask(channels, members, except);
+    static void requireStopped(MemberCalls calls, FileSystem disk, Path directory, List<String> except)
+            throws IOException {
+        MemberList members = MemberList.read(disk, directory);
+        List<MemberInfo> running = members == null ? List.of() : ask(calls, members, except);
         for (MemberInfo member : running) {
             if (member.leads()) {
                 throw new MemberRefusedException(refusal(member));
@@ -84,13 +96,13 @@ public final class FormerCluster {
     }
 
     /** The servers that take part in any cluster of a ledger: those of a list, and the members that they know. */
-    public static List<MemberInfo> ask(MemberChannels channels, MemberList members, List<String> except) {
+    public static List<MemberInfo> ask(MemberCalls calls, MemberList members, List<String> except) {
         List<MemberInfo> running = new ArrayList<>();
         Set<String> asked = new HashSet<>(except);
         Deque<String> left = new ArrayDeque<>(members.addresses());
         for (String address; (address = left.poll()) != null; ) {
             try {
-                MemberInfo server = asked.add(address) ? MemberService.info(channels.to(address), ANSWER_MILLIS) : null;
+                MemberInfo server = asked.add(address) ? calls.info(address, ANSWER_MILLIS) : null;
                 if (server != null
                         && server.ledgerId().equals(members.ledgerId())
                         && !server.role().isEmpty()) {
@@ -102,5 +114,50 @@ public final class FormerCluster {
             }
         }
         return running;
+    }
+
+    /** A member that has moved may give up its votes and logs only if each of its groups works without it. */
+    static void requireLeaders(MemberCalls calls, MemberConfig config, String formerAddress, List<Path> logs)
+            throws IOException {
+        List<RaftGroupId> left =
+                new ArrayList<>(logs.stream().map(LogFiles::groupOf).toList());
+        long begin = config.clock().nanos();
+        do {
+            Set<String> servers = withTheirMembers(calls, config.peers());
+            left.removeIf(group -> servers.stream().anyMatch(server -> knowsLeader(calls, server, group)));
+            if (left.isEmpty()) {
+                return;
+            }
+            calls.pause(RETRY_MILLIS);
+        } while (!config.peers().isEmpty() && config.clock().nanos() - begin < LEADERS_NANOS);
+        throw new IOException("this member has moved from " + formerAddress + " to " + config.raftAddress()
+                + ", and without it " + GroupIds.name(GroupIds.shardOf(left.get(0))) + " has no leader that answers."
+                + " Start the other members first, or start this one under its former address. To move all members,"
+                + " see 'blockdb-cli cluster recover --help'");
+    }
+
+    private static Set<String> withTheirMembers(MemberCalls calls, List<String> peers) {
+        Set<String> servers = new LinkedHashSet<>(peers);
+        for (String address : peers) {
+            try {
+                MemberInfo peer = calls.info(address, MemberCalls.ANSWER_MILLIS);
+                peer.details().voters().forEach(voter -> servers.add(voter.raftAddress()));
+            } catch (IOException e) {
+                LOG.debug("{} does not answer", address, e);
+            }
+        }
+        return servers;
+    }
+
+    private static boolean knowsLeader(MemberCalls calls, String address, RaftGroupId group) {
+        MemberCalls ofShard = calls.ofShard(GroupIds.shardOf(group));
+        try {
+            String leader = ofShard.info(address, MemberCalls.ANSWER_MILLIS).leader();
+            return !leader.isEmpty()
+                    && group.getUuid().equals(ofShard.confirm(leader).group());
+        } catch (IOException e) {
+            LOG.debug("{} knows no leader of {}", address, group, e);
+            return false;
+        }
     }
 }

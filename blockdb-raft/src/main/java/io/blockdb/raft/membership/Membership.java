@@ -1,30 +1,29 @@
 package io.blockdb.raft.membership;
 
-import io.blockdb.raft.calls.MemberChannels;
+import static io.blockdb.raft.group.MemberCalls.CHANGE_MILLIS;
+
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.group.GroupMembers;
 import io.blockdb.raft.group.LogState;
+import io.blockdb.raft.group.MemberCalls;
+import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.group.MembershipChange;
 import io.blockdb.raft.group.PeerDirectory;
 import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.log.GroupIds;
-import io.blockdb.raft.upgrade.RulesVersionGate;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,44 +37,42 @@ import org.slf4j.LoggerFactory;
 public final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    private static final long ANSWER_MILLIS = 1_000;
-
-    /** Ratis takes about a second to leave a group. */
-    private static final long DISMISS_MILLIS = 3_000;
-
-    private static final long CONFIRM_MILLIS = 5_000;
-    private static final long CHANGE_MILLIS = 30_000;
     private static final long RETRY_MILLIS = 50;
 
     private final ReplicationGroup group;
-    private final MemberChannels channels;
+    private final MemberCalls calls;
     private final PeerDirectory peerDirectory;
-    private final RulesVersionGate gate;
-    private final List<String> founders;
+    private final Admission gate;
+    private final MemberConfig config;
     private final Predicate<RaftPeer> inCluster;
     private final Supplier<CompletableFuture<Void>> current;
     private final Consumer<String> removed;
 
+    /** Refuses a server whose release is too old for the cluster. */
+    @FunctionalInterface
+    public interface Admission {
+        void admit(MemberInfo newcomer) throws MemberRefusedException;
+    }
+
     /**
-     * @param founders Raft addresses of the servers that this one was told to form the cluster with
      * @param inCluster whether an id votes in shard 0, as far as this server knows
      * @param current completes once this member knows everything that was committed before
      * @param removed gets the name of each member that this one has removed as the leader
      */
     public Membership(
             ReplicationGroup group,
-            MemberChannels channels,
+            MemberCalls calls,
             PeerDirectory peerDirectory,
-            RulesVersionGate gate,
-            List<String> founders,
+            Admission gate,
+            MemberConfig config,
             Predicate<RaftPeer> inCluster,
             Supplier<CompletableFuture<Void>> current,
             Consumer<String> removed) {
         this.group = group;
-        this.channels = channels;
+        this.calls = calls;
         this.peerDirectory = peerDirectory;
         this.gate = gate;
-        this.founders = founders;
+        this.config = config;
         this.inCluster = inCluster;
         this.current = current;
         this.removed = removed;
@@ -87,30 +84,14 @@ public final class Membership {
     public MemberInfo confirm() throws IOException {
         if (group.leads()) {
             awaitCurrent();
-            LogState before = LogState.of(group.division());
+            LogState before = group.logState();
             MemberInfo info = peerDirectory.self();
             boolean decided = before.configuration() <= before.committed() && !group.isChanging();
-            if (decided && LogState.of(group.division()).configuration() == before.configuration()) {
+            if (decided && group.logState().configuration() == before.configuration()) {
                 return info;
             }
         }
         throw new IOException("the member that was asked does not lead, or the members are being changed");
-    }
-
-    /**
-     * Whether the group of this replica has committed that this server is no member of it.
-     *
-     * @throws IOException if the server at the address does not lead that group with a majority
-     */
-    public boolean isExcluded(String leaderAddress, RaftPeer self) throws IOException {
-        MemberInfo leader = MemberService.confirm(channels.to(leaderAddress), CONFIRM_MILLIS);
-        RaftGroupId id = group.id();
-        String ledger = peerDirectory.self().ledgerId();
-        if ((id != null && !id.getUuid().equals(leader.group()))
-                || (!ledger.isEmpty() && !ledger.equals(leader.ledgerId()))) {
-            throw new IOException(leader.nodeId() + " at " + leaderAddress + " leads another cluster");
-        }
-        return !leader.lists(self.getId().toString());
     }
 
     // ---- Changing, from any member
@@ -148,10 +129,10 @@ public final class Membership {
             throw new MemberRefusedException("'" + nodeId + "' belongs to another cluster");
         }
         admit(newcomer);
-        MemberService.invite(channels.to(raftAddress), own.raftAddress(), ANSWER_MILLIS);
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
+        calls.invite(raftAddress, own.raftAddress());
+        long end = config.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
         while (group.find(nodeId) == null || group.isChanging()) {
-            if (System.nanoTime() - end > 0) {
+            if (config.clock().nanos() - end > 0) {
                 MemberInfo now = peerDirectory.infoAt(raftAddress);
                 throw new MemberRefusedException(
                         "'" + nodeId + "' did not join within " + CHANGE_MILLIS / 1000 + " seconds"
@@ -160,7 +141,7 @@ public final class Membership {
                                         : "; it may still be copying blocks. It says: "
                                                 + now.details().problem()));
             }
-            pause();
+            calls.pause(RETRY_MILLIS);
         }
         awaitCurrent();
     }
@@ -185,7 +166,7 @@ public final class Membership {
 
     private void askToRemove(String nodeId) throws IOException {
         MembershipChange change = MembershipChange.remove(nodeId);
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
+        long end = config.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
         for (; ; ) {
             RaftPeer leader = group.leader();
             try {
@@ -195,18 +176,18 @@ public final class Membership {
                 if (group.isSelf(leader)) {
                     change(change);
                 } else {
-                    MemberService.change(channels.to(leader), change, CHANGE_MILLIS);
+                    calls.remove(leader, change);
                 }
                 return;
             } catch (MemberRefusedException e) {
                 throw e;
             } catch (IOException e) {
-                if (System.nanoTime() - end > 0) {
+                if (config.clock().nanos() - end > 0) {
                     throw e;
                 }
                 LOG.debug("'{}' is not removed yet: {}", nodeId, e.toString());
             }
-            pause();
+            calls.pause(RETRY_MILLIS);
         }
     }
 
@@ -220,14 +201,6 @@ public final class Membership {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while the members were asked", e);
         }
-    }
-
-    /** A member that stops interrupts its workers, and such a thread does not sleep. */
-    private static void pause() throws InterruptedIOException {
-        if (Thread.currentThread().isInterrupted()) {
-            throw new InterruptedIOException("interrupted while the members were changed");
-        }
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS));
     }
 
     // ---- Changing, on the leader
@@ -391,7 +364,7 @@ public final class Membership {
 
     /** The servers that form a cluster join one after the other, so any of them may run an older release. */
     private void admit(MemberInfo newcomer) throws MemberRefusedException {
-        if (!founders.contains(newcomer.raftAddress())) {
+        if (!config.peers().contains(newcomer.raftAddress())) {
             gate.admit(newcomer);
         }
     }
@@ -446,7 +419,7 @@ public final class Membership {
     /** Tells a server that it is no member any more. Raft does not. */
     private void notifyRemoved(RaftPeer peer) {
         try {
-            MemberService.notifyRemoved(channels.to(peer), DISMISS_MILLIS);
+            calls.notifyRemoved(peer);
         } catch (IOException e) {
             LOG.info("{} was removed, and does not know it yet: {}", peer.getAddress(), e.getMessage());
         }

@@ -35,7 +35,7 @@ public final class LogSegments {
 
     /** The files of a log, in their order. */
     public static List<Path> list(Path log) throws IOException {
-        return LogCopies.list(log.resolve(CURRENT), "log_*").stream()
+        return LogCopies.list(new DiskFileSystem(), log.resolve(CURRENT), "log_").stream()
                 .filter(file -> LogSegmentPath.matchLogSegment(file) != null)
                 .sorted(Comparator.comparingLong(LogSegments::firstIndex))
                 .toList();

@@ -1,5 +1,6 @@
 package io.blockdb.raft.ratis;
 
+import io.blockdb.io.DiskFileSystem;
 import io.blockdb.raft.log.DurableFile;
 import io.blockdb.raft.log.LogFiles;
 import java.io.IOException;
@@ -50,7 +51,7 @@ public final class VoteFile {
 
     /** Replaces each empty file by its copy, before Ratis reads it. The member has promised nothing that the copy lacks. */
     public static void restoreAll(Path groups) throws IOException {
-        for (Path log : LogFiles.all(groups)) {
+        for (Path log : LogFiles.all(new DiskFileSystem(), groups)) {
             if (Files.exists(log.resolve(COPY))
                     && Files.exists(log.resolve(NAME))
                     && Files.size(log.resolve(NAME)) == 0) {

@@ -2,10 +2,10 @@ package io.blockdb.raft.recovery;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.io.FileSystem;
 import io.blockdb.raft.log.DurableFile;
 import io.blockdb.raft.recovery.GenerationReport.Rival;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,12 +22,12 @@ public record GenerationFile(long generation, List<Rival> rivals) {
     public static final String NAME = "GENERATION";
 
     /** @param raft the server's directory for the files of Raft */
-    public static GenerationFile read(Path raft) throws IOException {
+    public static GenerationFile read(FileSystem disk, Path raft) throws IOException {
         Path file = raft.resolve(NAME);
-        if (!Files.exists(file)) {
+        if (!disk.exists(file)) {
             return new GenerationFile(-1, List.of());
         }
-        try (Scanner words = new Scanner(file, UTF_8)) {
+        try (Scanner words = new Scanner(DurableFile.read(disk, file))) {
             long generation = words.nextLong();
             words.nextLong();
             List<Rival> rivals = new ArrayList<>();
@@ -41,12 +41,12 @@ public record GenerationFile(long generation, List<Rival> rivals) {
         }
     }
 
-    public void write(Path raft) throws IOException {
+    public void write(FileSystem disk, Path raft) throws IOException {
         String text = rivals.stream()
                 .map(rival -> rival.generation() + " " + rival.address() + " " + rival.formedAt() + " "
                         + rival.verdict() + "\n")
                 .collect(Collectors.joining("", generation + " 0\n", ""));
-        DurableFile.replace(raft.resolve(NAME), text.getBytes(UTF_8));
+        DurableFile.replace(disk, raft.resolve(NAME), text.getBytes(UTF_8));
     }
 
     /** The same after the operator has chosen this generation. Null if it has not paused, or cannot go on. */

@@ -2,15 +2,15 @@ package io.blockdb.raft.recovery;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.io.Environment;
+import io.blockdb.io.FileSystem;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.log.DurableFile;
 import io.blockdb.raft.log.LogFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
@@ -25,11 +25,10 @@ public record PeerFile(String peerId, String raftAddress) {
     private static final String NAME = "PEER";
 
     /** A member with a new id. */
-    public static PeerFile generate(String nodeId, String raftAddress) {
-        return new PeerFile(
-                nodeId + "~"
-                        + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()),
-                raftAddress);
+    public static PeerFile generate(String nodeId, String raftAddress, Environment environment) {
+        byte[] random = new byte[Integer.BYTES];
+        environment.randomness().fill(random);
+        return new PeerFile(nodeId + "~" + HexFormat.of().formatHex(random), raftAddress);
     }
 
     /**
@@ -37,12 +36,12 @@ public record PeerFile(String peerId, String raftAddress) {
      *
      * @throws IOException if the file is damaged
      */
-    public static @Nullable PeerFile read(Path dataDirectory) throws IOException {
+    public static @Nullable PeerFile read(FileSystem disk, Path dataDirectory) throws IOException {
         Path file = path(dataDirectory);
-        if (!Files.exists(file)) {
+        if (!disk.exists(file)) {
             return null;
         }
-        List<String> lines = Files.readAllLines(file);
+        List<String> lines = DurableFile.read(disk, file).lines().toList();
         String id = lines.isEmpty() ? "" : lines.get(0).strip();
         if (!id.contains("~")) {
             throw LogFiles.unusable(
@@ -55,8 +54,8 @@ public record PeerFile(String peerId, String raftAddress) {
         return dataDirectory.resolve("raft").resolve(NAME);
     }
 
-    public void write(Path dataDirectory) throws IOException {
-        DurableFile.replace(path(dataDirectory), (peerId + "\n" + raftAddress + "\n").getBytes(UTF_8));
+    public void write(FileSystem disk, Path dataDirectory) throws IOException {
+        DurableFile.replace(disk, path(dataDirectory), (peerId + "\n" + raftAddress + "\n").getBytes(UTF_8));
     }
 
     /** The member's name. */

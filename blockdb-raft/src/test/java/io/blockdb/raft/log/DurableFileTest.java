@@ -1,31 +1,23 @@
 package io.blockdb.raft.log;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.blockdb.io.FileSystem;
+import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 final class DurableFileTest {
     @Test
-    void theDirectoryIsSyncedAfterADeletion(@TempDir Path directory) throws IOException {
-        Path mark = Files.createFile(directory.resolve("ENTERING"));
-        List<String> calls = new ArrayList<>();
-        FileSystem disk = (FileSystem) Proxy.newProxyInstance(
-                FileSystem.class.getClassLoader(), new Class<?>[] {FileSystem.class}, (proxy, method, arguments) -> {
-                    assertFalse(Files.exists(mark));
-                    return calls.add(method.getName() + " " + arguments[0]);
-                });
+    void noPowerFailureBringsADeletedFileBack() throws IOException {
+        MemoryFileSystem disk = new MemoryFileSystem();
+        Path marker = Path.of("/raft/ENTERING");
+        disk.setContent(marker, new byte[0]);
 
-        DurableFile.delete(disk, mark);
+        DurableFile.delete(disk, marker);
 
-        assertEquals(List.of("syncDirectory " + directory), calls);
+        assertFalse(disk.crashClone(UnsyncedPolicy.DROP_ALL, new Random(0)).exists(marker));
     }
 }

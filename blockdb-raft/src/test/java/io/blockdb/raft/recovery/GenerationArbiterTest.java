@@ -5,6 +5,7 @@ import static io.blockdb.raft.recovery.FoundWrites.SOME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.blockdb.io.DiskFileSystem;
 import io.blockdb.raft.recovery.GenerationReport.Rival;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -126,8 +127,9 @@ class GenerationArbiterTest {
     @CsvSource({"SOME", "UNKNOWN"})
     void theOperatorChoosesOnOneMemberOfASideThatHasPaused(FoundWrites ofOlder, @TempDir Path raft) throws IOException {
         compare(ofOlder, SOME);
-        new GenerationFile(OLD, older.report(0).rivals()).write(raft);
-        GenerationFile choice = Objects.requireNonNull(GenerationFile.read(raft).chosen());
+        new GenerationFile(OLD, older.report(0).rivals()).write(new DiskFileSystem(), raft);
+        GenerationFile choice = Objects.requireNonNull(
+                GenerationFile.read(new DiskFileSystem(), raft).chosen());
 
         meet(new GenerationArbiter(choice, "host:2"), older);
         meet(older, newer);
@@ -137,6 +139,6 @@ class GenerationArbiterTest {
     @Test
     void theFileOfReleaseZeroTwoIsRead(@TempDir Path raft) throws IOException {
         Files.writeString(raft.resolve(GenerationFile.NAME), "1000 1234\n2000 host:1 2001 DISPUTED\n");
-        assertVerdicts("DISPUTED", new GenerationArbiter(GenerationFile.read(raft), "host:2"));
+        assertVerdicts("DISPUTED", new GenerationArbiter(GenerationFile.read(new DiskFileSystem(), raft), "host:2"));
     }
 }

@@ -1,6 +1,7 @@
 package io.blockdb.raft.rules;
 
 import io.blockdb.db.Options;
+import io.blockdb.io.DiskFileSystem;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberTimeouts;
@@ -87,7 +88,7 @@ final class Node {
 
     /** Gives the machine an empty disk while it is down, and perhaps another address. */
     synchronized void replace(boolean newAddress) throws IOException {
-        formerIds.add(PeerFile.read(disk.root).peerId());
+        formerIds.add(PeerFile.read(new DiskFileSystem(), disk.root).peerId());
         disk = new Disk(directory.resolve(Integer.toString(++crashes)));
         port = newAddress ? Ports.reserve() : port;
     }

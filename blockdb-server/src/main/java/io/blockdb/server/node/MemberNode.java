@@ -3,6 +3,7 @@ package io.blockdb.server.node;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Options;
 import io.blockdb.db.ReadOnlyException;
+import io.blockdb.io.DiskFileSystem;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.MemberRefusedException;
@@ -89,7 +90,9 @@ public final class MemberNode extends ReplicaNode {
     /** As {@link FormerCluster#leave}. */
     public static void leaveFormerCluster(ServerConfig config) throws IOException {
         FormerCluster.leave(
-                config.get(DatabaseSettings.DATA_DIR), MemberSettings.credentials(config, certificateOf(config)));
+                new DiskFileSystem(),
+                config.get(DatabaseSettings.DATA_DIR),
+                MemberSettings.credentials(config, certificateOf(config)));
     }
 
     private void enter() {

@@ -1,0 +1,407 @@
+package io.blockdb.raft.membership;
+
+import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.group.MemberCalls;
+import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberInfo;
+import io.blockdb.raft.group.MembershipChange;
+import io.blockdb.raft.group.PeerDirectory;
+import io.blockdb.raft.group.ReplicationGroup;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.membership.BootstrapPlanner.Step;
+import io.blockdb.raft.membership.Lifecycle.Transition;
+import io.blockdb.raft.membership.MemberState.Phase;
+import io.blockdb.raft.membership.RaftDirectory.Marker;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Keeps the state of a replica, and carries out the actions of its {@link Lifecycle}.
+ *
+ * <p>Threading: {@link #round} in one thread at a time; the other methods in any.
+ */
+public final class LifecycleRunner {
+    private static final Logger LOG = LoggerFactory.getLogger(LifecycleRunner.class);
+
+    private final MemberConfig config;
+    private final RaftDirectory files;
+    private final Replica replica;
+    private final ReplicationGroup group;
+    private final MemberCalls calls;
+    private final PeerDirectory peers;
+    private final int shard;
+    private final Lifecycle lifecycle;
+
+    private volatile MemberState state = new MemberState(Phase.SEARCHING, "starting", 0);
+
+    /** Raft address of a member that has asked this server to join. It is no event, because it must not wait for one. */
+    private volatile @Nullable String invitation;
+
+    // Only rounds use these. Until this member has served, the program that starts it shows the reasons.
+    private String leader = "";
+    private Level reasons = Level.DEBUG;
+
+    /** The actions on the ledger, and on the other parts of the server. */
+    public interface Replica {
+        /** Keeps asking the members of a former generation, also after a restart. */
+        void watch(Collection<String> addresses) throws IOException;
+
+        void replayFormerLog() throws IOException;
+
+        /** This server forms the cluster next. */
+        void initializeLedger() throws IOException;
+
+        /** Another server is about to form it. */
+        void assist() throws IOException;
+
+        long nextGeneration();
+
+        /** @throws MemberRefusedException unless the ledger is the beginning of a member's */
+        void requireBeginningOf(MemberInfo member) throws IOException;
+
+        /** Fetches all blocks of a member's leader, if need be from others. Returns the point that they reach. */
+        AppliedPoint copy(MemberInfo member, Set<String> others) throws IOException;
+
+        void recordPoint(RaftGroupId group, AppliedPoint point) throws IOException;
+
+        /** Returns once it has applied all that was committed, a majority has the same ledger, and no cluster replaces it. */
+        void catchUp() throws IOException;
+
+        void beginServing();
+
+        void forgetKeys();
+    }
+
+    /** @param replicas how many servers hold each shard but shard 0 */
+    public LifecycleRunner(
+            RaftDirectory files, Replica replica, ReplicationGroup group, PeerDirectory peers, int replicas) {
+        this.config = files.config;
+        this.files = files;
+        this.replica = replica;
+        this.group = group;
+        this.shard = group.shard();
+        this.calls = files.calls.ofShard(shard);
+        this.peers = peers;
+        int servers = config.peers().size() + 1;
+        this.lifecycle = new Lifecycle(config.nodeId(), shard, shard == 0 ? servers : Math.min(servers, replicas));
+    }
+
+    public MemberState state() {
+        return state;
+    }
+
+    public boolean serves() {
+        return state.phase() == Phase.SERVING;
+    }
+
+    /** Raft addresses of all other servers that this one knows. */
+    public Set<String> others() {
+        Set<String> others = new LinkedHashSet<>(config.peers());
+        String inviting = invitation;
+        if (inviting != null) {
+            others.add(inviting);
+        }
+        group.peers().forEach(peer -> others.add(peer.getAddress()));
+        files.replacement(shard).stream().skip(1).forEach(others::add);
+        others.remove(config.raftAddress());
+        return others;
+    }
+
+    // ---- Events
+
+    /** Goes on until the replica has to wait. The server repeats it, with short pauses. */
+    public void round() {
+        MemberState before = state;
+        Transition last = new Transition(List.of(), before, List.of(Action.Request.OBSERVE));
+        for (boolean failed = false; last != null && state.phase() != Phase.STOPPED; ) {
+            Phase phase = last.state().phase();
+            try {
+                Event result = null;
+                for (Action action : last.then()) {
+                    result = state.phase() == phase ? perform(action) : null;
+                }
+                last = result == null ? null : applyIn(phase, result);
+            } catch (IOException e) {
+                LOG.trace("{} fails while it is {}", config.nodeId(), phase, e);
+                last = failed ? null : failIn(phase, e);
+                failed = true;
+            }
+        }
+        MemberState now = state;
+        if (now.phase() != Phase.SERVING && now.phase() != Phase.STOPPED && !now.equals(before)) {
+            LOG.atLevel(reasons).log("{}: {}", config.nodeId(), now.waitingFor());
+        }
+    }
+
+    /** The result of an action is void if another thread has changed the phase meanwhile. */
+    private synchronized @Nullable Transition applyIn(Phase phase, Event event) throws IOException {
+        if (state.phase() != phase) {
+            return null;
+        }
+        Transition next = lifecycle.step(state, event);
+        for (Action action : next.before()) {
+            perform(action);
+        }
+        state = next.state();
+        return next;
+    }
+
+    private synchronized @Nullable Transition failIn(Phase phase, IOException cause) {
+        if (state.phase() != phase) {
+            return null;
+        }
+        Transition next = lifecycle.step(state, new Event.Failed(cause));
+        state = next.state();
+        return next;
+    }
+
+    /** Ends for good, for a reason. */
+    public synchronized void stop(String reason) {
+        state = lifecycle.step(state, new Event.Stopped(reason)).state();
+    }
+
+    /** Forms the group of a shard alone, unless this replica has one. The others join it. */
+    public synchronized void form() throws IOException {
+        if (group.id() == null) {
+            applyIn(state.phase(), new Event.Founded());
+        }
+    }
+
+    /** Has this server join the cluster of a member. */
+    public void invite(String raftAddress) throws IOException {
+        if (shard == 0) {
+            files.unmark(0, Marker.REPLACING); // Only an operator invites to shard 0, which overrules a removal.
+        }
+        invitation = raftAddress;
+    }
+
+    /** Leaves the group, which has removed this member. The ledger stays. An earlier invitation must not bring it back. */
+    public void leave() throws IOException {
+        invitation = null;
+        synchronized (this) {
+            if (group.id() != null) {
+                applyIn(state.phase(), new Event.Excluded());
+                applyIn(Phase.LEAVING, new Event.Excluded());
+            }
+        }
+    }
+
+    // ---- Actions
+
+    private @Nullable Event perform(Action action) throws IOException {
+        if (action instanceof Action.Request request) {
+            return request(request);
+        } else if (action instanceof Action.Copy copy) {
+            return copy(copy.member());
+        } else if (action instanceof Action.Mark mark) {
+            files.mark(shard, mark.marker());
+        } else if (action instanceof Action.Unmark unmark) {
+            files.unmark(shard, unmark.marker());
+        } else if (action instanceof Action.RecordPoint reached) {
+            replica.recordPoint(reached.group(), reached.point());
+        } else if (action instanceof Action.Enter enter) {
+            group.enter(RaftGroup.valueOf(enter.group()));
+        } else {
+            execute((Action.Command) action);
+        }
+        return null;
+    }
+
+    private void execute(Action.Command command) throws IOException {
+        switch (command) {
+            case REPLAY_FORMER_LOG -> replica.replayFormerLog();
+            case ASSIST_FOUNDER -> replica.assist();
+            case RECORD_ID -> files.recordId();
+            case FORM_GROUP -> {
+                LOG.info("{} forms {}", config.nodeId(), GroupIds.name(shard));
+                group.form(files.self(), replica.nextGeneration());
+            }
+            case LEAD_IF_ALONE -> {
+                // The only member has nobody to hear from, so it need not wait for the election timeout.
+                if (List.copyOf(group.peers()).equals(List.of(files.self()))) {
+                    group.campaign(files.self().getId());
+                }
+            }
+            case FIND_LEADER -> findLeader();
+            case FORGET_INVITATION -> invitation = null;
+            case BEGIN_SERVING -> {
+                LOG.info("{} is a member of {}", config.nodeId(), GroupIds.name(shard));
+                reasons = shard == 0 ? Level.INFO : Level.DEBUG;
+                replica.beginServing();
+            }
+            case LEAVE_GROUP -> {
+                LOG.info("{} was removed from {}", config.nodeId(), GroupIds.name(shard));
+                group.leave();
+            }
+            case DELETE_LOG -> files.deleteLog(shard);
+            case FORGET_KEYS -> replica.forgetKeys();
+        }
+    }
+
+    private @Nullable Event request(Action.Request request) throws IOException {
+        return switch (request) {
+            case OBSERVE -> observe();
+            case ASK_INVITER -> askInviter();
+            case ASK_PEERS -> askPeers();
+            case INITIALIZE_LEDGER -> {
+                replica.initializeLedger();
+                yield new Event.Founded();
+            }
+            case ASK_TO_BE_ADDED -> askToBeAdded();
+            case CATCH_UP -> {
+                replica.catchUp();
+                files.endRecovery(shard);
+                yield new Event.CaughtUp(config.clock().nanos());
+            }
+            case ASK_IF_REMOVED -> others().stream().anyMatch(this::confirmsRemoval) ? new Event.Excluded() : null;
+        };
+    }
+
+    private Event observe() throws IOException {
+        boolean inGroup = group.id() != null;
+        int voters = group.peers().size();
+        Phase phase = serves() ? Phase.SERVING : files.phase(shard, inGroup, voters > 0);
+        long now = config.clock().nanos();
+        return new Event.Observed(phase, voters, group.listsSelf(), group.leader() != null, now);
+    }
+
+    private Event askInviter() throws IOException {
+        String inviting = invitation;
+        MemberInfo inviter = inviting == null ? null : peers.infoAt(inviting);
+        return inviter != null && inviter.group() != null
+                ? new Event.Planned(new Step.Join(inviter))
+                : new Event.NotInvited(!config.peers().isEmpty() || files.mayFormAlone());
+    }
+
+    private Event askPeers() throws IOException {
+        List<@Nullable MemberInfo> answers = new ArrayList<>();
+        config.peers().forEach(peer -> answers.add(peers.infoAt(peer)));
+        MemberInfo own = peers.self();
+        Step step = BootstrapPlanner.decide(own, answers, config.peers(), files.onlyJoins());
+        List<String> founders = new ArrayList<>(config.peers());
+        founders.add(config.raftAddress());
+        boolean forms = step instanceof Step.Replay || step instanceof Step.Form;
+        if (forms) {
+            try {
+                FormerCluster.requireStopped(calls, files.disk, config.directory(), founders);
+            } catch (MemberRefusedException e) {
+                // A refusal lasts. Otherwise this server would replace the cluster at its next outage.
+                LOG.error("{}", e.getMessage());
+                return new Event.Stopped(String.valueOf(e.getMessage()));
+            }
+        }
+        if (forms || own.details().former() != null) {
+            replica.watch(FormerCluster.addresses(files.disk, config.directory()).stream()
+                    .filter(address -> !founders.contains(address))
+                    .toList());
+        }
+        return new Event.Planned(step);
+    }
+
+    private Event copy(MemberInfo member) throws IOException {
+        replica.requireBeginningOf(member);
+        leader = member.leader();
+        if (leader.isEmpty()) {
+            throw new IOException("waiting for the cluster of " + member.nodeId() + " to have a leader");
+        }
+        files.recordId();
+        markIfReplacing();
+        return new Event.Copied(RaftGroupId.valueOf(member.group()), replica.copy(member, others()));
+    }
+
+    /** Whether the leader lists this server's name under an id that does not answer, or has done so before. */
+    private boolean markIfReplacing() throws IOException {
+        MemberInfo info = peers.infoAt(leader);
+        if (info == null || !info.leads()) {
+            // The list of any other server might have a member that was removed long ago.
+            throw new IOException("the leader at " + leader + (info == null ? " does not answer" : " no longer leads"));
+        }
+        if (!files.replacesIn(shard, info) && info.details().voters().stream().anyMatch(this::isLostPredecessor)) {
+            files.markReplacement(shard, info);
+        }
+        return files.replacesIn(shard, info);
+    }
+
+    private boolean isLostPredecessor(Voter member) {
+        return member.nodeId().equals(config.nodeId())
+                && !member.peerId().equals(files.peerId())
+                && (member.raftAddress().equals(config.raftAddress())
+                        || peers.fetchInfo(ReplicationGroup.peer(member.peerId(), member.raftAddress())) == null);
+    }
+
+    private void findLeader() {
+        Set<String> asked = others();
+        if (!leader.isEmpty()) {
+            asked.add(leader); // That renews the connection if it leads to another server.
+        }
+        for (String address : asked) {
+            MemberInfo info = memberAt(address);
+            if (info != null && !info.leader().isEmpty()) {
+                leader = info.leader();
+            }
+        }
+    }
+
+    private Event askToBeAdded() throws IOException {
+        if (leader.isEmpty()) {
+            throw new IOException("no member knows a leader that could add this server");
+        }
+        MembershipChange change = new MembershipChange(config.nodeId(), files.peerId(), config.raftAddress());
+        if (!markIfReplacing()) {
+            calls.add(leader, change);
+        } else if (!calls.replace(leader, change)) {
+            invitation = null;
+            return new Event.Excluded();
+        }
+        return new Event.Added();
+    }
+
+    private boolean confirmsRemoval(String address) {
+        MemberInfo info = memberAt(address);
+        try {
+            return info != null
+                    && info.leads()
+                    && !info.lists(files.peerId())
+                    && !group.peers().isEmpty()
+                    && isExcluded(address);
+        } catch (IOException e) {
+            LOG.debug("it is not certain yet that {} was removed", config.nodeId(), e);
+            return false;
+        }
+    }
+
+    /**
+     * Whether the group of this replica has committed that this server is no member of it.
+     *
+     * @throws IOException if the server at the address does not lead that group with a majority
+     */
+    public boolean isExcluded(String leaderAddress) throws IOException {
+        MemberInfo confirmed = calls.confirm(leaderAddress);
+        RaftGroupId id = group.id();
+        String ledger = peers.self().ledgerId();
+        if ((id != null && !id.getUuid().equals(confirmed.group()))
+                || (!ledger.isEmpty() && !ledger.equals(confirmed.ledgerId()))) {
+            throw new IOException(confirmed.nodeId() + " at " + leaderAddress + " leads another cluster");
+        }
+        return !confirmed.lists(files.peerId());
+    }
+
+    /** Null unless the server at an address answers, and is in the group of this replica. */
+    private @Nullable MemberInfo memberAt(String address) {
+        MemberInfo info = peers.infoAt(address);
+        RaftGroupId id = group.id();
+        return info != null && id != null && id.getUuid().equals(info.group()) ? info : null;
+    }
+}

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class BootstrapPlanner {
+    static final String IF_MOVED = ". If the members have moved, start this server with --join and the address of one";
+
     private static final Comparator<MemberInfo> SMALLEST_NAME_LAST =
             Comparator.comparing(MemberInfo::nodeId, Comparator.reverseOrder());
 
@@ -81,8 +83,7 @@ public final class BootstrapPlanner {
                             : FormerCluster.refusal(member));
         }
         if (!silent.isEmpty()) {
-            return new Step.Wait("waiting for " + String.join(", ", silent)
-                    + " to answer. If the members have moved, start this server with --join and the address of one");
+            return new Step.Wait("waiting for " + String.join(", ", silent) + " to answer" + IF_MOVED);
         }
         if (joins) {
             return new Step.Wait(

@@ -132,8 +132,8 @@ public final class FormerCluster {
         } while (!config.peers().isEmpty() && config.clock().nanos() - begin < LEADERS_NANOS);
         throw new IOException("this member has moved from " + formerAddress + " to " + config.raftAddress()
                 + ", and without it " + GroupIds.name(GroupIds.shardOf(left.get(0))) + " has no leader that answers."
-                + " Start the other members first, or start this one under its former address. To move all members,"
-                + " see 'blockdb-cli cluster recover --help'");
+                + " Start the other members first, name one with --join, or start this one under its former address."
+                + " To move all members, see 'blockdb-cli cluster recover --help'");
     }
 
     private static Set<String> withTheirMembers(MemberCalls calls, List<String> peers) {

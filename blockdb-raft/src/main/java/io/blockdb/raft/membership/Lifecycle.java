@@ -78,7 +78,7 @@ record Lifecycle(String nodeId, int shard, int founders) {
             return catchUp(BEHIND);
         }
         return serve(((Event.CaughtUp) event).nanos())
-                .after(new Unmark(Marker.REMOVED), Command.FORGET_INVITATION)
+                .after(new Unmark(Marker.FORMING), new Unmark(Marker.REMOVED), Command.FORGET_INVITATION)
                 .then(Command.BEGIN_SERVING);
     }
 
@@ -86,10 +86,7 @@ record Lifecycle(String nodeId, int shard, int founders) {
         Transition same = to(seen.phase(), state.waitingFor());
         return switch (seen.phase()) {
             case SEARCHING, RECOVERING, REMOVED -> same.then(Request.ASK_INVITER);
-            case FORMING ->
-                2 * seen.voters() > founders
-                        ? same.after(new Unmark(Marker.FORMING)).then(Request.OBSERVE)
-                        : awaitMajority(seen);
+            case FORMING -> awaitMajority(seen);
             case JOINING -> same.then(Command.LEAD_IF_ALONE, Command.FIND_LEADER, Request.ASK_TO_BE_ADDED);
             case CATCHING_UP -> catchUp(seen.hasLeader() ? BEHIND : "waiting for a leader");
             case SERVING -> watchLeader(state, seen);
@@ -142,9 +139,22 @@ record Lifecycle(String nodeId, int shard, int founders) {
     }
 
     private Transition awaitMajority(Event.Observed seen) {
+        if (seen.voters() == 0) {
+            // Ratis stores the first list of members only after the first election.
+            return to(
+                    Phase.FORMING,
+                    "this server was interrupted while it formed the cluster. Stop all servers, run"
+                            + " 'cluster recover' on each data directory (with --alone if there is only one), and start them");
+        } else if (founders == 1) {
+            return catchUp(BEHIND); // The marker stays until that list is stored.
+        } else if (2 * seen.voters() > founders) {
+            return to(Phase.CATCHING_UP, BEHIND)
+                    .after(new Unmark(Marker.FORMING))
+                    .then(Request.OBSERVE);
+        }
         String count = seen.voters() + " of " + founders + " servers have";
         return to(Phase.FORMING, "waiting until a majority has joined the cluster: " + count)
-                .then(Command.LEAD_IF_ALONE);
+                .then(seen.voters() == 1 && seen.listed() ? Command.LEAD_IF_ALONE : Request.ASK_IF_REMOVED);
     }
 
     private static Transition enter(MemberState state, Event.Copied copied) {

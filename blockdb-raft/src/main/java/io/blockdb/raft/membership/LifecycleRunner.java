@@ -20,6 +20,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
@@ -234,7 +235,7 @@ public final class LifecycleRunner {
                     group.campaign(files.self().getId());
                 }
             }
-            case FIND_LEADER -> findLeader();
+            case FIND_LEADER -> leaders().forEach(named -> leader = named);
             case FORGET_INVITATION -> invitation = null;
             case BEGIN_SERVING -> {
                 LOG.info("{} is a member of {}", config.nodeId(), GroupIds.name(shard));
@@ -265,7 +266,7 @@ public final class LifecycleRunner {
                 files.endRecovery(shard);
                 yield new Event.CaughtUp(config.clock().nanos());
             }
-            case ASK_IF_REMOVED -> others().stream().anyMatch(this::confirmsRemoval) ? new Event.Excluded() : null;
+            case ASK_IF_REMOVED -> leaders().stream().anyMatch(this::confirmsRemoval) ? new Event.Excluded() : null;
         };
     }
 
@@ -326,7 +327,8 @@ public final class LifecycleRunner {
         MemberInfo info = peers.infoAt(leader);
         if (info == null || !info.leads()) {
             // The list of any other server might have a member that was removed long ago.
-            throw new IOException("the leader at " + leader + (info == null ? " does not answer" : " no longer leads"));
+            String found = info == null ? " does not answer" : " no longer leads";
+            throw new IOException("the leader at " + leader + found + BootstrapPlanner.IF_MOVED);
         }
         if (!files.replacesIn(shard, info) && info.details().voters().stream().anyMatch(this::isLostPredecessor)) {
             files.markReplacement(shard, info);
@@ -341,22 +343,22 @@ public final class LifecycleRunner {
                         || peers.fetchInfo(ReplicationGroup.peer(member.peerId(), member.raftAddress())) == null);
     }
 
-    private void findLeader() {
+    /** Raft addresses of the leaders that the members of this group name. They may have joined after this one was cut off. */
+    private List<String> leaders() {
         Set<String> asked = others();
         if (!leader.isEmpty()) {
             asked.add(leader); // That renews the connection if it leads to another server.
         }
-        for (String address : asked) {
-            MemberInfo info = memberAt(address);
-            if (info != null && !info.leader().isEmpty()) {
-                leader = info.leader();
-            }
-        }
+        return Stream.concat(Stream.of(peers.self()), asked.stream().map(this::memberAt))
+                .map(member -> member == null ? "" : member.leader())
+                .filter(address -> !address.isEmpty())
+                .distinct()
+                .toList();
     }
 
     private Event askToBeAdded() throws IOException {
         if (leader.isEmpty()) {
-            throw new IOException("no member knows a leader that could add this server");
+            throw new IOException("no member knows a leader that could add this server" + BootstrapPlanner.IF_MOVED);
         }
         MembershipChange change = new MembershipChange(config.nodeId(), files.peerId(), config.raftAddress());
         if (!markIfReplacing()) {

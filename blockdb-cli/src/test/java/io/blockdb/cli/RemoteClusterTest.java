@@ -57,6 +57,21 @@ class RemoteClusterTest {
     }
 
     @Test
+    void statusSaysWhatAMemberWaitsFor() {
+        server.json(
+                200,
+                "{'success':true,'cluster_id':'blockdb','node_id':'node1','state':'Follower','phase':'catching_up',"
+                        + "'term':2,'leader':'','nodes':[{'id':'node1','address':'127.0.0.1:8080','state':'Follower',"
+                        + "'last_heartbeat':1700000000000000,'match_height':12,'problem':'waiting for a leader'}]}");
+        assertEquals("""
+                Cluster blockdb, term 2, leader none; asked was node1 (catching_up)
+                NODE   ADDRESS         STATE     LAST HEARTBEAT        HEIGHT
+                node1  127.0.0.1:8080  Follower  2023-11-14T22:13:20Z      12
+                node1: waiting for a leader
+                """, cli.run("cluster", "status").done());
+    }
+
+    @Test
     void statusShowsClocksAndErasuresThatNeedAttention() {
         String member = "{'id':'node%d','address':'255.255.255.255:6553%d','state':'Unreachable',"
                 + "'last_heartbeat':1700000000123456,'match_height':12345678,'clock_offset_ms':%d,"

@@ -412,6 +412,10 @@ public final class RaftMember implements AutoCloseable {
         return database;
     }
 
+    public MemberState.Phase phase() {
+        return lifecycle.state().phase();
+    }
+
     /** What this member waits for before it serves; empty once it does. */
     public String waitingFor() {
         String reason = host.generations.pauseReason();

@@ -63,6 +63,7 @@ class ClusterHealthTest {
             assertEquals(200, degraded.status());
             assertEquals("0", degraded.field("losses_survived"));
             assertEquals("degraded", degraded.field("status"));
+            await(() -> first.get("/cluster/status"), status -> status.body().contains("it does not answer"));
             await(
                     () -> first.get("/metrics"),
                     metrics -> metrics.body().contains("blockdb_cluster_member_problem{member=\"node3\"} 1"));
@@ -71,6 +72,7 @@ class ClusterHealthTest {
             third.start(Machines.SMALL);
             cluster.awaitWhole();
             assertEquals("node3", third.get("/cluster/status").field("node_id"));
+            assertEquals("serving", third.get("/cluster/status").field("phase"));
 
             third.close();
             cluster.members.get(1).close();

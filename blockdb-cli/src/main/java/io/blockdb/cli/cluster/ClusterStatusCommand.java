@@ -37,6 +37,7 @@ final class ClusterStatusCommand extends SentenceCommand {
             Column.text("cluster_id", ""),
             Column.text("node_id", ""),
             Column.text("state", ""),
+            Column.text("phase", ""),
             Column.number("term", ""),
             Column.text("leader", ""),
             new Column("nodes", "", Column.Kind.OBJECT));
@@ -70,14 +71,20 @@ final class ClusterStatusCommand extends SentenceCommand {
             }
             return ExitCode.DONE;
         }
+        boolean serves = "serving".equals(cluster.getOrDefault("phase", "serving"));
         out().line("Cluster %s, term %s, leader %s; asked was %s (%s)"
                 .formatted(
                         shown(cluster, "cluster_id"),
                         shown(cluster, "term"),
                         shown(cluster, "leader"),
                         shown(cluster, "node_id"),
-                        shown(cluster, "state")));
+                        shown(cluster, serves ? "state" : "phase")));
         print(objects(cluster, "nodes"));
+        for (Map<?, ?> member : objects(cluster, "nodes")) {
+            if (member.get("problem") instanceof String problem && !problem.isEmpty()) {
+                out().line(shown(member, "id") + ": " + Text.printable(problem));
+            }
+        }
         new ShardTable(cluster).print(session());
         return ExitCode.DONE;
     }

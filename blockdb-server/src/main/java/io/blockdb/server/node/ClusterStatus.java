@@ -9,6 +9,7 @@ import java.util.List;
  * @param clusterId the name that the ledger got when it was created
  * @param nodeId this node
  * @param state its role: {@code Leader}, {@code Follower} or {@code Candidate}
+ * @param phase where it is in its life as a member, such as {@code joining} or {@code serving}
  * @param term Raft's term; 0 without a cluster
  * @param leader id of the leader; empty if none is known
  * @param members all members, this one included
@@ -19,6 +20,7 @@ public record ClusterStatus(
         String clusterId,
         String nodeId,
         String state,
+        String phase,
         long term,
         String leader,
         @JsonProperty("nodes") List<Member> members,
@@ -42,6 +44,7 @@ public record ClusterStatus(
      * @param lagMillis age of the oldest block that it lacks, or an upper bound if this node lacks it too; 0 without lag
      * @param clockOffset how many milliseconds its clock is ahead of this node's; negative if it is behind
      * @param holdsErased whether its disk may still hold a value that was erased
+     * @param problem what it waits for, or why it is not up to date; empty if it is well
      */
     public record Member(
             String id,
@@ -53,5 +56,6 @@ public record ClusterStatus(
             long lagBlocks,
             @JsonProperty("lag_ms") long lagMillis,
             @JsonProperty("clock_offset_ms") long clockOffset,
-            @JsonProperty("holds_erased_values") boolean holdsErased) {}
+            @JsonProperty("holds_erased_values") boolean holdsErased,
+            String problem) {}
 }

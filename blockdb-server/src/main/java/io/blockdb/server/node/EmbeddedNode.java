@@ -148,6 +148,7 @@ public final class EmbeddedNode extends LocalNode {
                 ledgerName,
                 nodeId,
                 "Leader",
+                "serving",
                 0,
                 nodeId,
                 List.of(new ClusterStatus.Member(
@@ -160,7 +161,8 @@ public final class EmbeddedNode extends LocalNode {
                         0,
                         0,
                         0,
-                        held != null && held.engine().pendingErasures() > 0)),
+                        held != null && held.engine().pendingErasures() > 0,
+                        "")),
                 height,
                 headHash);
     }

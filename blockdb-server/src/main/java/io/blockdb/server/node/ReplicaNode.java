@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -180,7 +181,16 @@ abstract class ReplicaNode extends LocalNode {
     public ClusterStatus cluster() {
         RaftMember held = started();
         if (held == null || isStopped()) {
-            return new ClusterStatus(config.get(ClusterSettings.NAME), nodeId(), CANDIDATE, 0, "", List.of(), 0, "");
+            return new ClusterStatus(
+                    config.get(ClusterSettings.NAME),
+                    nodeId(),
+                    CANDIDATE,
+                    isStopped() ? "stopped" : "starting",
+                    0,
+                    "",
+                    List.of(),
+                    0,
+                    "");
         }
         List<MemberStatus> members = held.members();
         MemberStatus self = members.get(0);
@@ -190,6 +200,7 @@ abstract class ReplicaNode extends LocalNode {
                 config.get(ClusterSettings.NAME),
                 nodeId(),
                 state(self),
+                held.phase().name().toLowerCase(Locale.ROOT),
                 self.term(),
                 self.leaderId(),
                 members.stream().map(each -> member(held, each, longest, now)).toList(),
@@ -209,7 +220,8 @@ abstract class ReplicaNode extends LocalNode {
                 lag,
                 lag == 0 ? 0 : ageMillis(own.openDatabase().engine(), status.blocks(), now),
                 status.clockOffsetMillis(),
-                status.holdsErased());
+                status.holdsErased(),
+                status.problem());
     }
 
     /** Age of the block at a height, or of the newest block if that is lower; 0 if it cannot be read. */

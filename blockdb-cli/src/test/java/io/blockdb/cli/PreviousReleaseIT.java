@@ -16,6 +16,7 @@ import io.blockdb.client.wire.JsonTree;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.testing.Cable;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Together;
 import java.io.IOException;
@@ -250,6 +251,64 @@ final class PreviousReleaseIT {
         assertTrue(checked.contains(majority ? "All 5 writes: proved" : "choice of records is not proved"), checked);
         String said = run(previous, "cli check answer.html --key all.vkey 2>&1 || echo exit $?");
         assertTrue(said.contains("version 3") && said.contains("exit 3") && !said.contains("forged"), said);
+    }
+
+    /** The removed server has not heard of its removal. The new one has entered the group, and the leader does not reach it. */
+    @ParameterizedTest(name = "under an upgraded leader: {0}")
+    @ValueSource(booleans = {false, true})
+    void finishesAJoinAndARemovalThatItHasBegun(boolean leaderFirst) throws Exception {
+        List<ClusterMember> all = ClusterMember.prepare(4, temp);
+        List<ClusterMember> founders = all.subList(0, 3);
+        List<ClusterMember> staying = all.subList(0, 2);
+        ClusterMember removed = all.get(2);
+        ClusterMember joining = all.get(3);
+        List<Cable> cables = new ArrayList<>();
+        try {
+            all.forEach(member -> member.install(previous));
+            all.forEach(member -> member.variables().put("BLOCKDB_CLUSTER_ELECTION_TIMEOUT", "3000"));
+            for (ClusterMember member : founders) {
+                cables.add(new Cable(member.raftPort()));
+                member.startBehind(Cable.HOST, founders, 1);
+            }
+            for (ClusterMember member : founders) {
+                member.awaitServing();
+            }
+            write(founders);
+            removed.stop();
+            here(0, "--url " + all.get(0).url() + " cluster remove " + removed.id());
+            joining.startBehind(Cable.HOST, founders, 1);
+            await(
+                    "the new server has entered",
+                    () -> Files.exists(joining.directory().resolve("raft/ENTERING")));
+
+            for (ClusterMember member : leaderFirst ? staying : List.<ClusterMember>of()) {
+                restartUpgraded(member, founders);
+                member.awaitServing();
+            }
+            restartUpgraded(joining, founders);
+            restartUpgraded(removed, founders);
+            await(joining::status, status -> "joining".equals(status.get("phase")));
+            cables.add(new Cable(joining.raftPort()));
+            joining.awaitServing();
+            await(removed::status, status -> status.toString().contains("'cluster add' takes it back"));
+            assertEquals("removed", removed.status().get("phase"));
+
+            write(List.of(joining));
+            assertEquals(3, ((List<?>) joining.status().get("nodes")).size());
+            try (BlockDbClient client = joining.client()) {
+                acknowledged.forEach((key, value) -> assertEquals(
+                        value, client.get(Key.of("orders", key)).orElseThrow().text()));
+            }
+        } finally {
+            all.forEach(ClusterMember::close);
+            Together.close(cables);
+        }
+    }
+
+    private static void restartUpgraded(ClusterMember member, List<ClusterMember> founders) throws IOException {
+        member.kill();
+        member.install(CURRENT);
+        member.startBehind(Cable.HOST, founders, 1);
     }
 
     private void upgradeDuringWrites(ClusterMember member, List<ClusterMember> all) throws Exception {

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.MemberFiles;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.TablePolicy;
@@ -201,6 +202,23 @@ class RecoveryTest {
             }
         }
         throw new AssertionError("no file in " + directory + " has '" + text + "'");
+    }
+
+    @Test
+    void aSurvivorGoesOnAloneWithEveryWrite() throws IOException {
+        try (Members members = new Members(root, "a", "b")) {
+            members.startAll();
+            createTable(members);
+            put(members, "a", "before");
+            members.stop("b");
+            members.stop("a");
+
+            MemberFiles.request(members.directory("b"), MemberFiles.Recovery.ALONE);
+            members.start(members.config("b", List.of(), false));
+
+            put(members, "b", "after");
+            assertEquals(2, revisions(members, "b"));
+        }
     }
 
     /** A recovery finds the former cluster by this list, and the server may be killed at any moment. */

@@ -178,6 +178,7 @@ final class ReplacementTest {
     }
 
     @Test
+    @Tag("full")
     void itDoesNotUndoARemoval() throws IOException {
         form("a", "b", "c");
         interruptReplacement(Cause.WIPED_DISK);

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -124,7 +125,8 @@ class NginxClientsTest {
 
     @Test
     void anOlderServerGivesAndDeletesNoOtherRecord() {
-        try (BlockDbClient client = BlockDbClient.builder(url + "/old").build()) {
+        try (BlockDbClient client =
+                BlockDbClient.builder(url + "/old").retryFor(Duration.ZERO).build()) {
             Key key = key(BINARY.get(0));
             assertThrows(MalformedAnswerException.class, () -> client.get(key));
             assertThrows(
@@ -171,7 +173,7 @@ class NginxClientsTest {
                     for key in map(bytes.fromhex, names):
                         print(db.get(key, table="t").text, *(entry.text for entry in db.history(key, table="t")))
                 try:
-                    print(list(blockdb.Client(url + "/old").history(bytes.fromhex(names[0]), table="t")))
+                    print(list(blockdb.Client(url + "/old", retry_for=0).history(bytes.fromhex(names[0]), table="t")))
                 except blockdb.Error as error:
                     assert "different key" in str(error), error
                 """);
@@ -191,7 +193,7 @@ class NginxClientsTest {
                   }
                 }
                 try {
-                  const old = new BlockDb(`${url}/old`);
+                  const old = new BlockDb(`${url}/old`, { retryFor: 0 });
                   for await (const other of old.history(Buffer.from(names[0], "hex"), { table: "t" })) console.log(other);
                 } catch (error) {
                   if (!error.message.includes("another key")) throw error;

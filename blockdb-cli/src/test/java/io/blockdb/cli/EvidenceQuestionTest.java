@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.PendingCount;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.Revision;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -135,6 +138,15 @@ final class EvidenceQuestionTest {
         evidence(0, from + " --allow-empty");
         assertSays("may lack entries.*no change.*No write, as counted by", check(0, asked + from));
         assertSays("count in .* is true", run(0, "verify --evidence ./e.html"));
+
+        run(0, "put in another-table");
+        String idle = from + " --to "
+                + assertSays("ends with block ([0-9.]+)", run(0, "checkpoint --roots --ledger " + ledger));
+        run(0, "table alter pay --proved off");
+        run(0, "table alter pay --proved");
+        run(0, "checkpoint --roots --ledger " + ledger);
+        evidence(0, idle + " --allow-empty");
+        assertSays("✓.*No write: proved up to block [0-9.]+\n", check(0, asked + idle));
 
         run(0, "put -t pay k2 {'total':950} --on-behalf-of ann --reference T-1");
         run(0, "delete -t pay k5");
@@ -262,8 +274,19 @@ final class EvidenceQuestionTest {
                 db.put(PAY, new byte[] {(byte) i}, new byte[1 << 20]);
             }
         }
-        String from = assertSays("16 MiB.*part from (\\S+) on should fit", evidence(3, "--from 0"));
+        String from = assertSays("16 MiB.*part from (\\S+) on should fit", evidence(2, "--from 0"));
         assertSays("All 7 writes", evidence(0, "--from " + from));
+    }
+
+    @Test
+    void aPendingCountIsRepeatedOnlyWhileItAdvances() {
+        Iterator<Integer> read = List.of(10, 20, 20, 30).iterator();
+        assertThrows(
+                IOException.class,
+                () -> PendingCount.repeat(() -> {
+                    throw new IOException("the count is pending: " + read.next());
+                }));
+        assertEquals(30, read.next());
     }
 
     @Test

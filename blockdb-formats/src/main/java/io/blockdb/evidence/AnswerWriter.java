@@ -51,9 +51,9 @@ public final class AnswerWriter {
     private final int bytesMax;
     private final EvidenceWriter part;
 
-    private record RootEntry(long sequence, long blocks) {
+    private record RootEntry(long sequence, long blocks, long entries) {
         /** What needs no receipt: block 0 has no entry of a client. */
-        static final RootEntry EMPTY = new RootEntry(-1, 1);
+        static final RootEntry EMPTY = new RootEntry(-1, 1, 0);
     }
 
     /** @param bytesMax what is left of {@link EvidenceWriter#BYTES_MAX} */
@@ -199,9 +199,10 @@ public final class AnswerWriter {
                 .reduce(RootEntry.EMPTY, (older, newer) -> newer);
         long needed =
                 writes.isEmpty() ? first.blocks : db.blockOf(writes.last()).height() + 1;
+        // After the proofs were switched off and on, a later root can have the same entries. It proves more blocks.
         RootEntry second = rootsNear(end, head).stream()
                 .filter(root -> root.blocks >= needed)
-                .findFirst()
+                .reduce((older, newer) -> newer.entries == older.entries ? newer : older)
                 .orElse(null);
         if (second != null) {
             String both = "[" + receiptOrNull(first.sequence, head) + "," + receiptOrNull(second.sequence, head) + "]";
@@ -222,7 +223,7 @@ public final class AnswerWriter {
                 .revisions()) {
             try {
                 StateRoot root = StateRoot.parse(Objects.requireNonNull(entry.value()));
-                roots.add(new RootEntry(entry.sequence(), root.blocks()));
+                roots.add(new RootEntry(entry.sequence(), root.blocks(), root.entries()));
             } catch (MalformedException noRoot) {
                 // This entry switches the proofs on or off.
             }

@@ -205,7 +205,7 @@ public final class EvidenceCommand extends BaseCommand {
 
     private static String wayToProof(Answer counted) {
         if (counted.periods().stream().allMatch(each -> each.writes() == 0)) {
-            return "a table without writes gets no new root. 'verify --evidence' checks the count in a copy of the ledger";
+            return "a table without writes gets no new root. For a proof, end the period with --to, and give the table a later root, as docs/audit.md says";
         }
         if (counted.periods().stream().anyMatch(each -> each.roots() == null)) {
             return "a proof needs a proved table, and 'checkpoint --roots' at both ends of the period";

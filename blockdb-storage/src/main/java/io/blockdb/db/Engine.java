@@ -10,6 +10,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.commit.BlockAppender;
 import io.blockdb.db.rules.DeletedKeys;
 import io.blockdb.db.signing.SigningService;
+import io.blockdb.db.state.EntryCounter;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
@@ -38,11 +39,13 @@ import org.jspecify.annotations.Nullable;
 @Internal
 public final class Engine {
     private final LedgerState state;
+    private final EntryCounter counter;
     private final BlockAppender appender;
     private final Supplier<SigningService> signing;
 
     Engine(LedgerState state, BlockAppender appender, Supplier<SigningService> signing) {
         this.state = state;
+        this.counter = new EntryCounter(state, EntryCounter.BYTES_PER_CALL);
         this.appender = appender;
         this.signing = signing;
     }
@@ -218,7 +221,7 @@ public final class Engine {
      * @throws CheckpointPendingException if the period is long. The next call continues the count
      */
     public long count(TableName table, long start, long end) throws IOException {
-        return state.counter().count(table, start, end);
+        return counter.count(table, start, end);
     }
 
     /**
@@ -227,7 +230,7 @@ public final class Engine {
      * @throws CannotSignException unless {@link #count} gives the same number
      */
     public Checkpoint signCount(Checkpoint tree, EntryCount count) throws IOException {
-        state.counter().requireTrue(tree, count);
+        counter.requireTrue(tree, count);
         return signing.get().signCount(tree, count);
     }
 

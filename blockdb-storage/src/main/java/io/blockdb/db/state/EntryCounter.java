@@ -21,7 +21,7 @@ import java.util.Deque;
  */
 public final class EntryCounter {
     /** Reading this much takes a few seconds, so another member answers before its caller gives up. */
-    static final long BYTES_PER_CALL = 256 << 20;
+    public static final long BYTES_PER_CALL = 256 << 20;
 
     private static final int REMEMBERED_MAX = 64;
 

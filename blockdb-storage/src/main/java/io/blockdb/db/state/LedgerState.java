@@ -37,7 +37,6 @@ public final class LedgerState implements OpenLedger {
     private final LsmIndex index;
     private final TableCatalog catalog;
     private final TableScanner scanner;
-    private final EntryCounter counter = new EntryCounter(this, EntryCounter.BYTES_PER_CALL);
     private final OpenParts openParts;
     private final boolean readOnly;
     private final Timings timings;
@@ -122,10 +121,6 @@ public final class LedgerState implements OpenLedger {
     /** Reads the entries of single tables in the order of the ledger. */
     public TableScanner scanner() {
         return scanner;
-    }
-
-    public EntryCounter counter() {
-        return counter;
     }
 
     public OpenParts openParts() {

@@ -18,6 +18,7 @@ import io.blockdb.db.index.SharedScan;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.signing.SystemTableWriter;
+import io.blockdb.db.state.EntryCounter;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;
@@ -64,6 +65,7 @@ public final class TableProvers implements AutoCloseable {
     private static final long ROOT_LAG_MAX = 1000;
 
     private final LedgerState state;
+    private final EntryCounter counter;
     private final SharedScan<TableProver> scans;
     private final Path directory;
     private final Options options;
@@ -120,6 +122,7 @@ public final class TableProvers implements AutoCloseable {
             SystemTableWriter writes,
             @Nullable Replication replication) {
         this.state = state;
+        this.counter = new EntryCounter(state, EntryCounter.BYTES_PER_CALL);
         this.scans = new SharedScan<>(state.scanner());
         this.directory = directory.index();
         this.options = options;
@@ -317,7 +320,7 @@ public final class TableProvers implements AutoCloseable {
     public Checkpoint cosign(Checkpoint other) throws IOException {
         EntryCount count = EntryCount.in(other);
         if (count != null) {
-            state.counter().requireTrue(other, count);
+            counter.requireTrue(other, count);
             return signing.signCount(other, count);
         }
         StateConfirmation confirmation;

@@ -1,7 +1,9 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
@@ -53,6 +55,19 @@ class DoctorProductionTest {
 
             cli.set("BLOCKDB_TOKEN_FILE", temp + "/books/keep/admin.token");
             assertLinesMatch(List.of(plain), lacks(doctor(cli, "https", server)));
+        }
+    }
+
+    @Test
+    void anUnknownAuthorityIsNotMistakenForAStoppedServer() throws IOException {
+        CliHarness cli = new CliHarness(temp);
+        cli.run("init", temp + "/books").done();
+        try (Server server =
+                start(Map.of("tls.certificate", temp + "/books/tls.pem", "tls.key", temp + "/books/tls.key"))) {
+            String report = doctor(cli, "https", server).out();
+
+            assertTrue(report.contains("no trusted authority has signed its certificate; --tls-ca"), report);
+            assertFalse(report.contains("check that it is running"), report);
         }
     }
 

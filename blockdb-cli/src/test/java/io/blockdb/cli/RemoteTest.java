@@ -269,6 +269,18 @@ class RemoteTest {
     }
 
     @Test
+    void aProxyWithoutItsServerIsNotCalledAWrongAddress() {
+        for (int status = 502; status <= 504; status++) {
+            server.text(status, "text/html", "<html>");
+            cli.run("get", "k")
+                    .failed(
+                            3,
+                            "Error: " + place() + " answers like a proxy that cannot reach its server (status " + status
+                                    + "): check that BlockDB is running, and read the proxy's log");
+        }
+    }
+
+    @Test
     void anotherMemberAnswersIfOneFails() throws IOException {
         String gone;
         try (ScriptedServer stopped = new ScriptedServer()) {

@@ -3,6 +3,7 @@ package io.blockdb.cli.doctor;
 import io.blockdb.cli.backend.remote.Health;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.client.wire.CallException;
 import java.io.IOException;
 import java.util.List;
 
@@ -18,8 +19,7 @@ final class ServerFindings {
         try {
             health = server.execute(Health.call());
         } catch (IOException e) {
-            findings.add(Finding.problem(
-                    SECTION, "address", ErrorReport.text(e), "check that it is running, and read its log"));
+            findings.add(Finding.problem(SECTION, "address", ErrorReport.text(e), advice(e)));
             return false;
         }
         findings.add(Finding.ok(SECTION, "address", server.hostAndPort() + " answers"));
@@ -37,5 +37,12 @@ final class ServerFindings {
         findings.addAll(BackupFindings.ofKey(SECTION, health.backupKey()));
         findings.addAll(DutyFindings.of(server, health));
         return true;
+    }
+
+    /** If something has answered at the address, the failure's own text says what to do. */
+    private static String advice(IOException failure) {
+        boolean answered = failure instanceof CallException call
+                && (call.problem() != null || call.kind() == CallException.Kind.UNUSABLE);
+        return answered ? "" : "check that it is running, and read its log";
     }
 }

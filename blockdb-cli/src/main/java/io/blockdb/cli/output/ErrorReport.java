@@ -138,7 +138,10 @@ public record ErrorReport(int code, String message, boolean bare) {
             String foreign = call.isInDoubt()
                     ? ". It is not known whether the request was carried out: a proxy may have passed it on"
                     : "";
-            return message + (call.problem().ours() ? token : ": check --url" + foreign);
+            String advice = call.problem().isGatewayFailure()
+                    ? ": check that BlockDB is running, and read the proxy's log"
+                    : ": check --url";
+            return message + (call.problem().ours() ? token : advice + foreign);
         }
         if (thrown instanceof FileNotFoundException) {
             return "cannot open " + message;

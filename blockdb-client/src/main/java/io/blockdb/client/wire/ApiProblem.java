@@ -152,6 +152,11 @@ public record ApiProblem(
         };
     }
 
+    /** Whether a proxy answers in place of a server that is down or too slow. */
+    public boolean isGatewayFailure() {
+        return !ours && status >= 502 && status <= 504;
+    }
+
     /** Whether the server, or a proxy before it, cannot answer now but may soon. */
     public boolean isTransient() {
         return status == 408

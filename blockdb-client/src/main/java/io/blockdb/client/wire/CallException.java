@@ -46,6 +46,9 @@ public final class CallException extends IOException implements ErrorCode.Source
     }
 
     private static String message(String place, ApiProblem problem) {
+        if (problem.isGatewayFailure()) {
+            return place + " answers like a proxy that cannot reach its server (status " + problem.status() + ")";
+        }
         if (!problem.ours()) {
             return "the server at " + place + " is not a BlockDB server, or has another version (status "
                     + problem.status() + ")";

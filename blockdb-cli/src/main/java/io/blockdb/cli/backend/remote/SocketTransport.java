@@ -257,7 +257,9 @@ public final class SocketTransport implements Transport {
         } else if (plain) {
             message = at + " does not use TLS: use http:// instead of https://";
         } else if (e instanceof SSLException && !neverSent) {
-            message = "cannot set up TLS with " + at + ": " + cause
+            boolean untrusted = cause.contains("PKIX path building failed");
+            message = "cannot set up TLS with " + at + ": "
+                    + (untrusted ? "no trusted authority has signed its certificate" : cause)
                     + "; --tls-ca sets the trusted authority, --tls-cert and --tls-key the client certificate"
                     + " if the server requires one; http:// does not use TLS";
         } else if (neverSent) {

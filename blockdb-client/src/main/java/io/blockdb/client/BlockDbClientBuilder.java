@@ -65,7 +65,7 @@ public final class BlockDbClientBuilder {
     /**
      * The token that authenticates the client. It is sent as it is, so use https unless the network is trusted.
      *
-     * @param token as the server showed it when the token was created
+     * @param token as the server showed it when the token was created. White space around it is ignored
      */
     public BlockDbClientBuilder token(String token) {
         return token(() -> token);

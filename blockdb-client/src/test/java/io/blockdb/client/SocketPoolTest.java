@@ -186,6 +186,28 @@ class SocketPoolTest {
     }
 
     @Test
+    void aTokenFromAFileMayEndWithALineFeed() throws Exception {
+        try (BlockDbClient reading = once(url()).token("secret\r\n").build()) {
+            Future<?> call = callers.submit(() -> reading.stats());
+            try (Socket connection = accept()) {
+                assertTrue(request(connection).contains("Authorization: Bearer secret\r\n"));
+            }
+            call.cancel(true);
+        }
+    }
+
+    @Test
+    void anAsynchronousCallDoesNotPrintABrokenToken() {
+        try (BlockDbClient broken = once(url()).token("secret\nsecond line").build()) {
+            Exception failure = assertThrows(
+                    Exception.class, () -> broken.getAsync(Key.of("k")).get());
+
+            assertFalse(failure.toString().contains("secret"), failure.toString());
+            assertTrue(failure.toString().contains("the token has the character U+000A"), failure.toString());
+        }
+    }
+
+    @Test
     void theProxyOfTheJvmIsUsed() throws Exception {
         ProxySelector before = ProxySelector.getDefault();
         ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));

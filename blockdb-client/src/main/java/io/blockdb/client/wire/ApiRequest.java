@@ -182,7 +182,8 @@ public final class ApiRequest {
         Map<String, String> headers = new HashMap<>();
         headers.put("Accept", accept);
         if (token != null) {
-            headers.put("Authorization", "Bearer " + token);
+            // A token from a file ends with a line feed. The JDK's own check would print the token in its message.
+            headers.put("Authorization", "Bearer " + HttpSocket.checked("the token", token.strip()));
         }
         if (idempotencyKey != null) {
             headers.put("Idempotency-Key", idempotencyKey);

@@ -182,7 +182,7 @@ public final class HttpSocket {
     }
 
     /** A line break would begin another header. The message leaves the text out, because it may be a token. */
-    private static String checked(String what, String text) {
+    static String checked(String what, String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if ((c < ' ' && c != '\t') || c == 0x7f || c > 0xff) {

@@ -33,6 +33,12 @@ def test_an_option_of_another_type_writes_nothing(db: Client, name: str, options
     assert db.get(name) is None
 
 
+def test_quote_says_what_to_do_with_a_number() -> None:
+    amount: Any = 19.9
+    with pytest.raises(TypeError, match="not float: write a number without quote"):
+        blockdb.quote(amount)
+
+
 def test_work_that_has_not_run_is_refused(db: Client, table: str) -> None:
     async def coroutine(tx: Transaction) -> None:
         tx.put("k", "v", table=table)
@@ -126,3 +132,9 @@ def test_a_search_finds_the_principal_or_the_end_user() -> None:
     author = Author.parse(f"{ID}/ann#T-17")
     assert all(map(author.matches, [ID, "ann", "/ann", "/ann#T-17", f"{ID}/ann", f"{ID}/ann#T-17"]))
     assert not any(map(author.matches, ["", "an", "T-17", "/bob", "/ann#T-1", f"{ID[::-1]}/ann", f"{ID}/"]))
+
+
+def test_kinds_are_not_read_as_letters(db: Client) -> None:
+    kind: Any = "deleted"
+    with pytest.raises(TypeError, match=r"such as \['deleted'\]"):
+        db.activity(kinds=kind, verify=False)

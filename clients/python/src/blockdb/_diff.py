@@ -166,6 +166,8 @@ class DiffQuery:
         changed_field: str | None,
         page_size: int | None,
     ) -> "DiffQuery":
+        if isinstance(kinds, str):
+            raise TypeError(f"kinds must be a list, such as [{kinds!r}], not str")
         period = None if since is None else Asked.of(since), Asked.of(until)
         return DiffQuery(keys, *period, tuple(map(to_kind, kinds)), author, where, page_size, changed_field)
 

@@ -248,7 +248,9 @@ class Delete:
 
 
 def quote(text: str) -> str:
-    """Makes a text into a literal for the conditions of `Client.find`. Use it for all input from users."""
+    """Makes a text into a literal for the conditions of `Client.find`. Use it for all texts from users."""
+    if not isinstance(text, str):
+        raise TypeError(f"quote takes a str, not {type(text).__name__}: write a number without quote")
     return "'" + text.replace("'", "''") + "'"
 
 

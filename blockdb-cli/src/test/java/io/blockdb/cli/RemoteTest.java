@@ -281,6 +281,19 @@ class RemoteTest {
     }
 
     @Test
+    void anotherMemberAnswersIfOneIsDownBehindItsProxy() throws IOException {
+        try (ScriptedServer second = new ScriptedServer()) {
+            String both = server.url() + "," + second.url();
+            server.text(502, "text/html", "<html>");
+            second.json(201, COMMIT);
+
+            cli.run("delete", "k", "--table", "t", "--url", both).done();
+
+            assertEquals(server.last().header("Idempotency-key"), second.last().header("Idempotency-key"));
+        }
+    }
+
+    @Test
     void anotherMemberAnswersIfOneFails() throws IOException {
         String gone;
         try (ScriptedServer stopped = new ScriptedServer()) {

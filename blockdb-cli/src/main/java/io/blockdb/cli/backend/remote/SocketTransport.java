@@ -163,6 +163,9 @@ public final class SocketTransport implements Transport {
         private boolean isHopeful(CallException failure, boolean othersLeft) {
             ApiProblem problem = failure.problem();
             Throwable cause = failure.getCause();
+            if (problem != null && problem.isGatewayFailure() && othersLeft && problem.retryAfter() == null) {
+                return true;
+            }
             if (problem != null) {
                 Duration asked = problem.retryAfter();
                 return asked == null

@@ -290,7 +290,9 @@ export class Http {
     if (login) {
       return `Basic ${toBase64(toBytes(`${login.username}:${login.password}`, "the login"))}`;
     }
-    const text = typeof token === "function" ? await token() : token;
+    const given = typeof token === "function" ? await token() : token;
+    // A token from a file ends with a line feed.
+    const text = typeof given === "string" ? given.trim() : given;
     if (text !== undefined && !/^[!-~]+$/.test(text)) {
       throw new TypeError("a token must be printable ASCII without spaces or line feeds");
     }

@@ -37,6 +37,9 @@ export const textOf = (at) => (at instanceof Date ? at.toISOString() : at);
  * @returns {string}
  */
 export function quote(text) {
+  if (typeof text !== "string") {
+    throw new TypeError(`quote takes a string, but got the type ${typeof text}: write a number without quote`);
+  }
   return `'${text.replaceAll("'", "''")}'`;
 }
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { BlockDb, FileDigest, OutcomeUnknownError, parseAuthor, search, type Transaction } from "blockdb";
+import { BlockDb, FileDigest, OutcomeUnknownError, parseAuthor, quote, search, type Transaction } from "blockdb";
 import { single } from "./servers.js";
 import { all, Front } from "./support.js";
 
@@ -16,6 +16,10 @@ async function call(target: object, method: string, ...given: unknown[]): Promis
 }
 
 describe("input", { timeout: 120_000 }, () => {
+  test("quote says what to do with a number", () => {
+    assert.throws(() => quote(19.9 as never), /type number: write a number without quote/);
+  });
+
   test("every call refuses what it would not act on, before it sends anything", async (t) => {
     const front = await Front.start(t);
     const db = new BlockDb(front.url);

@@ -204,6 +204,12 @@ describe("retries", { timeout: 120_000 }, () => {
     );
   });
 
+  test("a token from a file may end with a line feed", async (t) => {
+    const { db, front } = await answering(t, [DONE], { token: "secret\r\n" });
+    await db.put("k", "v");
+    assert.equal(front.asked[0].headers.authorization, "Bearer secret");
+  });
+
   test("a signal ends a call", async (t) => {
     const { db, front } = await answering(t, []);
     const reason = new Error("enough");
@@ -238,7 +244,8 @@ describe("retries", { timeout: 120_000 }, () => {
       () => db.get("k", { verify: true }),
       () => db.receipt("k"),
       () => new BlockDb(front.url, { keys: "no key" }).put("k", "v"),
-      () => new BlockDb(front.url, { token: "secret\n" }).get("k"),
+      () => new BlockDb(front.url, { token: "secret\nsecond" }).get("k"),
+      () => new BlockDb(front.url, { token: "\n" }).get("k"),
     ]) {
       await assert.rejects(call, TypeError, String(call));
     }

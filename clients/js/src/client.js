@@ -3,7 +3,7 @@ import { activity, diffTotals, plainDiff } from "./diff.js";
 import { messageOf } from "./errors.js";
 import { evidenceCall, fetchEvidence } from "./evidence.js";
 import { Http } from "./http.js";
-import { checked } from "./options.js";
+import { checked, defaultPutOptions } from "./options.js";
 import { pageable } from "./paging.js";
 import { ProvedReads } from "./proved.js";
 import { Reads } from "./reads.js";
@@ -70,7 +70,7 @@ export class BlockDb {
    * @param {...never} surplus
    * @returns {Promise<Commit>}
    */
-  async put(key, value, options = {}, ...surplus) {
+  async put(key, value, options = defaultPutOptions(value), ...surplus) {
     return this.#writes.batch([{ ...checked("put", options, surplus), type: "put", key, value }], options);
   }
 

@@ -108,6 +108,20 @@ const CALLS = {
 /** If one of these is undefined by mistake, the call must not go on without it. */
 const NEVER_UNDEFINED = ["ifSequence", "onBehalfOf"];
 
+/** Stands for the options of a put whose value was probably forgotten. `checked` refuses it. */
+const VALUE_FORGOTTEN = {};
+
+/**
+ * The options of a put that was given none. `put(key, { table })` must not write its options into the default table.
+ *
+ * @param {unknown} value
+ * @returns {{}}
+ */
+export function defaultPutOptions(value) {
+  const names = value && typeof value === "object" && !ArrayBuffer.isView(value) ? Object.keys(value) : [];
+  return names.length > 0 && names.every((name) => Object.hasOwn(CALLS.put, name)) ? VALUE_FORGOTTEN : {};
+}
+
 /**
  * Returns the options of a call. Throws a `TypeError` if the call lacks one of them, or if one has another type.
  *
@@ -118,6 +132,9 @@ const NEVER_UNDEFINED = ["ifSequence", "onBehalfOf"];
  * @returns {T}
  */
 export function checked(call, options, surplus = []) {
+  if (options === VALUE_FORGOTTEN) {
+    throw new TypeError(`${call} got options in place of a value: add the value, or add {} to write this object`);
+  }
   if (surplus.length > 0) {
     throw new TypeError(`${call} takes no argument after its options: put all options into one object`);
   }

@@ -2,7 +2,7 @@ import { toBase64, toKey } from "./codec.js";
 import { readFound } from "./entry.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError, UnreachableError } from "./errors.js";
 import { Backoff } from "./http.js";
-import { checked } from "./options.js";
+import { checked, defaultPutOptions } from "./options.js";
 import { listing, presentOf, rangeOf, readPage } from "./reads.js";
 import { asksToVerify } from "./verdict.js";
 import { isPresent } from "./verifier/state.js";
@@ -133,7 +133,7 @@ class OpenTransaction {
    * @param {{ table?: string; ttlSeconds?: number }} [options]
    * @param {...never} surplus
    */
-  put(key, value, options = {}, ...surplus) {
+  put(key, value, options = defaultPutOptions(value), ...surplus) {
     return this.#write({ type: "put", key, value }, options, surplus);
   }
 

@@ -16,6 +16,12 @@ async function call(target: object, method: string, ...given: unknown[]): Promis
 }
 
 describe("input", { timeout: 120_000 }, () => {
+  test("a put without a value does not write its options", async (t) => {
+    const front = await Front.start(t);
+    await assert.rejects(new BlockDb(front.url).put("k", { table, ifAbsent: true }), /options in place of a value/);
+    assert.equal(front.asked.length, 0);
+  });
+
   test("quote says what to do with a number", () => {
     assert.throws(() => quote(19.9 as never), /type number: write a number without quote/);
   });

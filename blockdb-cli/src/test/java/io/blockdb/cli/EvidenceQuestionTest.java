@@ -165,6 +165,7 @@ final class EvidenceQuestionTest {
             assertSays("may lack entries.*1 changed after.*1 of 2 writes", check(0, asked + from + filter));
             assertFalse(decoded().contains("secret"));
         }
+        misspeltFiltersClearNobody(from);
         evidence(0, "--where total>900 --sum total");
         assertSays(
                 "1 record after.*total: 950\n.*choice of records is not proved", check(0, asked + "--where total>900"));
@@ -175,6 +176,22 @@ final class EvidenceQuestionTest {
                 Pattern.compile("\\{\"(count|roots|state)\"").matcher(decoded()).find());
         assertSays("has no count", run(2, "verify --evidence ./e.html"));
         assertSays("--from or --to", evidence(2, "--to 2200-01-01"));
+    }
+
+    private void misspeltFiltersClearNobody(String from) throws IOException {
+        String hint = "has the field totl \\(did you mean total";
+        for (String question : List.of("diff " + from, "log " + from)) {
+            assertSays(hint, run(1, question + " -t pay --changed-field totl"));
+            run(0, question + " -t pay --changed-field total --author /nobody");
+            assertSays(hint, evidence(2, "--allow-empty --changed-field totl --question " + question));
+        }
+        for (String question : List.of("diff " + from, "log " + from, "find")) {
+            String options = "--allow-empty --question " + question + " --where ";
+            assertSays(hint, evidence(2, options + "totl>900"));
+            assertSays("total has another type", evidence(2, options + "total='950'"));
+            evidence(0, options + "total>9000");
+            assertSays("Not proved: that the condition could read every value", check(0, ""));
+        }
     }
 
     /** Writes, deletes, expiries and erasures in a random order, one a minute. Returns the last height. */

@@ -155,6 +155,9 @@ public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
         if (!question.filters().isEmpty()) {
             texts.add("that the listed records match the filters.");
         }
+        if (!question.text("where").isEmpty()) {
+            texts.add("that the condition could read every value. It skips erased values and other types.");
+        }
         if (!periods().stream().allMatch(Period::hasStates)) {
             texts.add("that each value was its record's newest at that moment.");
         }

@@ -1,14 +1,24 @@
 package io.blockdb.evidence;
 
 import io.blockdb.base.Hash;
+import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.DiffResult;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A question, with what all parts of its file have in common. Members send this record to each other.
@@ -35,7 +45,7 @@ public record AnswerRequest(
      * Resolves the moments and the author of a question, as a list of changes does.
      *
      * @param store all ledgers
-     * @throws IllegalArgumentException if the period does not exist, or the author cannot be looked up
+     * @throws IllegalArgumentException if the period does not exist, the author cannot be looked up, or a filter cannot read its field
      */
     public static AnswerRequest of(
             Store store, EvidenceQuestion question, EvidenceRights rights, long made, boolean complete)
@@ -43,19 +53,28 @@ public record AnswerRequest(
         List<String> authors = question.diff().authors();
         // Only the changes themselves show that an end user was taken for a principal. The moments need no key.
         KeyRange keys = authors.isEmpty() ? KeyRange.between(new byte[1], new byte[1]) : question.range();
-        DiffResult resolved = Task.await(store.read(EvidenceQuestion.point(question.to())))
-                .diff(
-                        question.from() == null ? null : EvidenceQuestion.point(question.from()),
-                        DiffQuery.of(question.table())
-                                .range(keys)
-                                .by(authors)
-                                .keysOnly()
-                                .limit(1),
-                        rights::mayName);
+        Moment end = Task.await(store.read(EvidenceQuestion.point(question.to())));
+        DiffResult resolved = end.diff(
+                question.from() == null ? null : EvidenceQuestion.point(question.from()),
+                DiffQuery.of(question.table())
+                        .range(keys)
+                        .by(authors)
+                        .changedField(question.text("changed_field"))
+                        .keysOnly()
+                        .limit(1),
+                rights::mayName);
         // The file cannot carry a warning. Without one, it would clear somebody who was never searched for.
         if (!resolved.notes().warnings().isEmpty()) {
             throw new IllegalArgumentException("the file would not answer the question. "
                     + String.join(" ", resolved.notes().warnings()));
+        }
+        if (!question.text("where").isBlank()) {
+            refuseGaps(
+                    switch (question.kind()) {
+                        case DIFF -> gapsOfEmptyDiff(end, resolved.start(), question, rights);
+                        case LOG -> gapsOfEmptyLog(end, resolved.start(), question, rights);
+                        case FIND -> gapsOfEmptySearch(store, question);
+                    });
         }
         DatedCut from = resolved.from();
         return new AnswerRequest(
@@ -67,5 +86,63 @@ public record AnswerRequest(
                 EvidencePage.current().hash(),
                 rights,
                 complete);
+    }
+
+    /** A field that some records lack is usual. One that none has, or that cannot be compared, makes an empty answer worthless. */
+    private static void refuseGaps(List<Hits.Gap> gaps) {
+        for (Hits.Gap gap : gaps) {
+            if (gap.unknown() || gap.unreadable() > 0) {
+                String reason = gap.unknown()
+                        ? "no value that was read has the field " + gap.field()
+                                + (gap.nearest() == null ? "" : " (did you mean " + gap.nearest() + "?)")
+                        : gap.field() + " has another type or form in '" + gap.key() + "'";
+                throw new IllegalArgumentException("where: the empty answer would mislead, because " + reason
+                        + ". Correct the condition, or ask without it");
+            }
+        }
+    }
+
+    private static List<Hits.Gap> gapsOfEmptyDiff(
+            Moment end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
+            throws IOException {
+        DiffTotals totals = DiffTotals.NONE;
+        byte[] next = null;
+        do {
+            DiffPage page = end.diff(start, question.diff().limit(1).after(next), rights::mayName)
+                    .page();
+            if (!page.changes().isEmpty()) {
+                return List.of();
+            }
+            totals = totals.plus(page.totals());
+            next = page.next();
+        } while (next != null);
+        return totals.gaps();
+    }
+
+    private static List<Hits.Gap> gapsOfEmptyLog(
+            Moment end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
+            throws IOException {
+        DiffTotals totals = DiffTotals.NONE;
+        String cursor = null;
+        do {
+            ActivityResult result = end.activity(
+                    new ActivityRequest(
+                            start, ReadPoint.NOW, question.activity().limit(1), cursor),
+                    rights::mayName);
+            if (!result.page().rows().isEmpty()) {
+                return List.of();
+            }
+            totals = totals.plus(result.page().gaps());
+            cursor = result.cursor();
+        } while (cursor != null);
+        return totals.gaps();
+    }
+
+    private static List<Hits.Gap> gapsOfEmptySearch(Store store, EvidenceQuestion question) throws IOException {
+        ReadPoint at = EvidenceQuestion.point(question.to());
+        SearchResultPage page = Task.await(store.read(
+                        at.sinceExpired(!question.text("since_expired").isEmpty())))
+                .find(question.search().limit(1), EntryDetail.KEY, () -> {});
+        return page.hits().isEmpty() ? page.gaps() : List.of();
     }
 }

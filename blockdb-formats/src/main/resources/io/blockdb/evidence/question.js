@@ -65,6 +65,8 @@ export function serversWordIn({ question, parts }) {
       parts.some(({ answer, head }) => answer?.end === head.size) &&
       "That the ledger had no later block. Compare its state with a checkpoint that somebody else keeps.",
     question?.filters.length && "That the listed records match the filters.",
+    question?.filters.some(([name]) => name === "where") &&
+      "That the condition could read every value. It skips erased values and other types.",
     parts.some(({ answer }) => answer?.newest === false) && "That each value was its record’s newest at that moment.",
   ].flatMap((text) => text || []);
 }

@@ -222,7 +222,8 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
                 query,
                 first,
                 named,
-                asked -> LargeValues.load(reads.diff(start, end, asked), asked, values));
+                asked -> LargeValues.load(reads.diff(start, end, asked), asked, values),
+                asked -> reads.diff(null, end, asked));
     }
 
     @Override

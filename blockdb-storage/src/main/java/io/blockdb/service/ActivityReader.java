@@ -5,6 +5,7 @@ import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffTotals;
 import io.blockdb.db.diff.AuthorSearch;
 import io.blockdb.db.diff.SearchSummary;
+import io.blockdb.db.find.ChangedField;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -71,7 +72,26 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 AuthorNames.of(
                         page.rows().stream().map(ActivityPage.Row::change).toList(), first, named),
                 page.remaining() == 0 ? null : owner + "_" + at.from + "_" + at.to + "_" + remaining,
-                new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings()));
+                new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings())
+                        .with(unknownField(query, at.to)));
+    }
+
+    private List<String> unknownField(ActivityQuery query, Cut to) throws IOException {
+        if (query.changedField().isEmpty()) {
+            return List.of();
+        }
+        ActivityQuery probe = ActivityQuery.all()
+                .within(query.tables(), query.readable())
+                .where(ChangedField.parse(query.changedField()).presence())
+                .withoutValues()
+                .limit(1);
+        List<Part> parts = ledgers.pages(
+                cutOf(ReadPoint.NOW.time(0)),
+                to,
+                probe,
+                Collections.nCopies(to.heights().size(), Long.MAX_VALUE));
+        ActivityPage sample = merge(parts.stream().map(Source::new).toList(), 1);
+        return SearchSummary.unknownField(sample.gaps(), sample.remaining() == 0);
     }
 
     private Position begin(ActivityRequest request) throws IOException {

@@ -6,6 +6,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.diff.AuthorSearch;
 import io.blockdb.db.diff.SearchSummary;
+import io.blockdb.db.find.ChangedField;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,7 @@ public record DiffResult(
      * Reads a page, and translates between the ids and the names of principals.
      *
      * @param named whether the caller may see the name of an author's principal
+     * @param history as {@code pages}, but from the first entry on
      * @throws IllegalArgumentException if an empty result only means that an end user was taken for a principal's id
      */
     public static DiffResult read(
@@ -42,7 +44,8 @@ public record DiffResult(
             DiffQuery query,
             Replica replica,
             Predicate<String> named,
-            Pages pages)
+            Pages pages,
+            Pages history)
             throws IOException {
         AuthorSearch author =
                 AuthorSearch.resolve(query.authors(), () -> replica.principals().list(), named);
@@ -60,7 +63,19 @@ public record DiffResult(
                 to,
                 page,
                 AuthorNames.of(page.changes(), replica, named),
-                new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings()));
+                new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings())
+                        .with(unknownField(query, history)));
+    }
+
+    private static List<String> unknownField(DiffQuery query, Pages history) throws IOException {
+        if (query.changedField().isEmpty()) {
+            return List.of();
+        }
+        DiffPage sample = history.read(DiffQuery.of(query.table())
+                .where(ChangedField.parse(query.changedField()).presence())
+                .keysOnly()
+                .limit(1));
+        return SearchSummary.unknownField(sample.totals(), sample.next() == null);
     }
 
     /**

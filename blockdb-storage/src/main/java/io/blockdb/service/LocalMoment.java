@@ -155,7 +155,8 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPre
                 query,
                 replica,
                 named,
-                asked -> snapshot.diffByIds(start, asked));
+                asked -> snapshot.diffByIds(start, asked),
+                asked -> snapshot.diffByIds(null, asked));
     }
 
     private @Nullable Snapshot start(ReadPoint from) throws IOException {

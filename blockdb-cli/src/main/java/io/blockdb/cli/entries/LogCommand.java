@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
             "A moment is the height of a block, a time, or the end of a date in UTC. Nothing proves that the",
             "list is complete. 'history' shows more of a record, and 'receipt --sequence' proves an entry.",
             "Exit code 1: --where met a value of another type, or a field that no value has. Or the list is",
-            "empty, and your role did not allow all of the search.",
+            "empty, and your role did not allow all of the search, or no value has the --changed-field.",
             "",
             "Examples:",
             "  blockdb-cli log --author ann --from 2026-12-13 --to 2026-12-20",

@@ -48,6 +48,25 @@ class ActivityTest {
     }
 
     @Test
+    void aMisspeltTableGetsAWarning() throws IOException {
+        try (RunningServer server = new RunningServer(directory, Map.of())) {
+            server.post("/api/v1/batch", batch("a1"));
+            for (String route : List.of("activity?", "activity?to=0&", "diff?", "diff?to=0&", "diff?count=true&")) {
+                String path = "/api/v1/" + route + "table=";
+                assertEquals(List.of(), warnings(server.get(path + "a")), route);
+                assertEquals(
+                        List.of("There is no table 'b'. Check the spelling and the case."),
+                        warnings(server.get(path + "b")),
+                        route);
+            }
+        }
+    }
+
+    private static List<?> warnings(Answer answer) {
+        return JsonTree.array(JsonTree.object(JsonTree.parse(answer.body())).get("warnings"));
+    }
+
+    @Test
     void callersSeeTheWritesOfTheirTables() throws IOException {
         String auditor;
         String reader;

@@ -1,9 +1,13 @@
 package io.blockdb.db.diff;
 
+import io.blockdb.base.Spelling;
 import io.blockdb.base.TableName;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffQuery;
+import io.blockdb.db.DiffTotals;
+import io.blockdb.db.Hits;
 import io.blockdb.db.RecordChange;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +36,29 @@ public final class SearchSummary {
                 + clause("with the reference '%s'", query.reference())
                 + clause("with '%s' in the key", query.keyContains())
                 + ". Not searched: " + rest + ".";
+    }
+
+    /**
+     * Warns of a changed field that seems misspelt. In a part of the history a field may only be rare, so there it takes a
+     * similar name.
+     *
+     * @param sample the gaps of one page of a search for values with the field
+     * @param whole whether that page has read the whole history
+     */
+    public static List<String> unknownField(DiffTotals sample, boolean whole) {
+        List<String> warnings = new ArrayList<>();
+        for (Hits.Gap gap : sample.gaps()) {
+            String nearest = gap.nearest();
+            if (gap.unknown() && nearest != null && (whole || isSimilar(gap.field(), nearest))) {
+                warnings.add("No value " + (whole ? "" : "in a sample ") + "has the field " + gap.field()
+                        + " (did you mean " + nearest + "?).");
+            }
+        }
+        return warnings;
+    }
+
+    private static boolean isSimilar(String field, String known) {
+        return field.equalsIgnoreCase(known) || Spelling.edits(field, known) == 1;
     }
 
     private static String tables(@Nullable List<TableName> tables) {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,13 @@ public final class ChangedField {
                     "a changed field is compared as it is written: leave out :number and :time");
         }
         return new ChangedField(field);
+    }
+
+    /** The condition that a value has the field. Its names are quoted, because one may be a word such as "not". */
+    public String presence() {
+        return field.path().stream()
+                .map(name -> '"' + name.replace("\"", "\"\"") + '"')
+                .collect(Collectors.joining(".", "", " is not empty"));
     }
 
     /** Whether the field may differ between two values. Null is a value that cannot be read. */

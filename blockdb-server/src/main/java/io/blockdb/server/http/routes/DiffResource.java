@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.base.TableName;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.RecordChange;
@@ -15,7 +16,10 @@ import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DiffCursor;
 import io.blockdb.service.DiffResult;
+import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.SearchNotes;
+import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -48,12 +52,26 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
                 ctx.queryParam("cursor"));
         reading.at(ctx, target, SnapshotRead.current(ctx), now -> {
             RequestMemory.of(ctx).awaitTurn();
-            ActivityResult result = now.activity(request, id -> true);
+            ActivityResult found = now.activity(request, id -> true);
+            List<TableName> tables = request.query().tables();
+            List<String> warnings =
+                    tables != null && found.page().rows().isEmpty() ? unknownTable(now, tables.get(0)) : List.of();
+            ActivityResult result = new ActivityResult(
+                    found.page(), found.names(), found.cursor(), found.notes().with(warnings));
             HttpReplies.large(
                     ctx,
                     json -> new DiffJson(json, result.names(), HttpArguments.encoding(ctx))
                             .activity(request.query(), result));
         });
+    }
+
+    /** A warning if the table does not exist. Its empty list would otherwise pass for an all-clear. */
+    private static List<String> unknownTable(Moment moment, TableName table) throws IOException {
+        boolean exists = table.isSystem()
+                || table.equals(TableName.DEFAULT)
+                || moment.tables(false).stream()
+                        .anyMatch(each -> each.info().name().equals(table));
+        return exists ? List.of() : List.of("There is no table '" + table + "'. Check the spelling and the case.");
     }
 
     private void diff(Context ctx, LedgerTarget target) throws IOException {
@@ -107,9 +125,17 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
                 result.refuseIfEmptyWithWarnings(
                         query, rest -> moment.diff(result.start(), rest).page());
             }
+            // A table that was created after the period is not misspelt, so the present decides.
+            boolean absent = result.page().changes().isEmpty()
+                    && !unknownTable(moment, query.table()).isEmpty();
+            SearchNotes notes = absent
+                    ? result.notes()
+                            .with(unknownTable(
+                                    Task.await(target.store().read(SnapshotRead.current(ctx))), query.table()))
+                    : result.notes();
             HttpReplies.large(ctx, json -> {
                 DiffJson out = new DiffJson(json, result.names(), HttpArguments.encoding(ctx));
-                out.head(query, result);
+                out.head(query, new DiffResult(result.from(), result.to(), result.page(), result.names(), notes));
                 json.writeArrayFieldStart("changes");
                 for (RecordChange change : result.page().changes()) {
                     out.change(change, ledgers.get(target.store().shardOf(query.table(), change.key())));

@@ -179,6 +179,10 @@ final class EvidenceQuestionTest {
     }
 
     private void misspeltFiltersClearNobody(String from) throws IOException {
+        assertSays("totl: unknown", evidence(0, from + " --sum totl"));
+        assertSays("no matching change", evidence(0, from + " --allow-empty --author /nobody"));
+        assertSays("give the day before", evidence(2, "--allow-empty --from 2025-03-31 --to 2025-03-31"));
+        assertSays("begins in the future", run(1, "log --from 2200-01-01"));
         String hint = "has the field totl \\(did you mean total";
         for (String question : List.of("diff " + from, "log " + from)) {
             assertSays(hint, run(1, question + " -t pay --changed-field totl"));

@@ -98,6 +98,7 @@ class RemoteDiffTest {
             assertTrue(!read.contains("WRITER") && read.contains("+{\"n\":2}"), read);
             checkEmptyAnswers(url);
             checkRightsOfFilters(url);
+            checkHiddenTable(url);
             assertEquals(
                     "No changes in table books\n",
                     run(Role.READER, url, "diff -t books --author READER").out());
@@ -148,6 +149,15 @@ class RemoteDiffTest {
                     assertEquals(0, run(Role.READER, url, line + "/ann").exit(), command);
                     assertEquals(0, run(Role.ADMIN, url, line + "ann").exit(), command);
                 });
+    }
+
+    private void checkHiddenTable(String url) {
+        String evidence = "evidence --from 0 --output " + temp.resolve("e.html") + " -t ";
+        assertTrue(run(Role.ADMIN, url, evidence + "boks").err().contains("there is no table 'boks'"));
+        assertEquals(0, run(Role.ADMIN, url, "auth revoke READER --role reader").exit());
+        String refusal = run(Role.READER, url, evidence + "books").err();
+        assertTrue(refusal.contains("role"), refusal);
+        assertEquals(0, run(Role.ADMIN, url, "auth grant READER --role reader").exit());
     }
 
     private void checkRightsOfFilters(String url) {

@@ -50,6 +50,11 @@ public record AnswerRequest(
     public static AnswerRequest of(
             Store store, EvidenceQuestion question, EvidenceRights rights, long made, boolean complete)
             throws IOException {
+        String start = question.from();
+        if (start != null && start.startsWith("@") && start.equals(question.to())) {
+            throw new IllegalArgumentException(
+                    "the period is empty, because a date means its end: for one day, give the day before as 'from'");
+        }
         List<String> authors = question.diff().authors();
         // Only the changes themselves show that an end user was taken for a principal. The moments need no key.
         KeyRange keys = authors.isEmpty() ? KeyRange.between(new byte[1], new byte[1]) : question.range();

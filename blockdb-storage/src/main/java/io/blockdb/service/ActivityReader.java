@@ -13,10 +13,12 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Merges the activity of one or more ledgers by time. At the same time, the lower shard comes first.
@@ -73,7 +75,16 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                         page.rows().stream().map(ActivityPage.Row::change).toList(), first, named),
                 page.remaining() == 0 ? null : owner + "_" + at.from + "_" + at.to + "_" + remaining,
                 new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings())
-                        .with(unknownField(query, at.to)));
+                        .with(unknownField(query, at.to))
+                        .with(futureStart(request.from())));
+    }
+
+    /** The end of today is a usual start. A later one is rather a mistyped year. */
+    private List<String> futureStart(@Nullable ReadPoint from) {
+        Long time = from == null ? null : from.micros();
+        return time != null && time > present.time() + TimeUnit.DAYS.toMicros(1)
+                ? List.of("The period begins in the future. Check the date of 'from'.")
+                : List.of();
     }
 
     private List<String> unknownField(ActivityQuery query, Cut to) throws IOException {

@@ -156,7 +156,8 @@ public record EvidenceRows(Evidence evidence) {
                     .filter(kind -> totals.count(kind) > 0)
                     .map(kind -> CountFormat.format(totals.count(kind)) + " " + kind)
                     .collect(Collectors.joining(", "));
-            lines.add("Answer:    " + (rows.isEmpty() ? "no change" : counts) + " after block "
+            String none = answer.question().filters().isEmpty() ? "no change" : "no matching change";
+            lines.add("Answer:    " + (rows.isEmpty() ? none : counts) + " after block "
                     + answer.cut(Answer.Period::start) + ", up to block " + answer.cut(Answer.Period::end));
         } else {
             lines.add("Answer:    " + CountFormat.format(rows.size(), "record") + " after block "
@@ -173,6 +174,11 @@ public record EvidenceRows(Evidence evidence) {
     }
 
     private String describe(DiffTotals.Sum sum, List<String> currencies) {
+        if (sum.unreadable() > 0 && sum.before().signum() == 0 && sum.after().signum() == 0) {
+            // "Difference 0" would be an all-clear for a misspelt field.
+            return Text.printable(sum.field()) + ": unknown, because of "
+                    + CountFormat.format(sum.unreadable(), "unreadable value");
+        }
         String after = sum.after().toPlainString();
         return Text.printable(sum.field() + ": "
                 + (hasPeriod()

@@ -183,11 +183,14 @@ public final class EvidenceCommand extends BaseCommand {
     private int writeAnswer(EvidenceQuestion question) throws IOException {
         DatabaseProvider source = database();
         byte[] bytes = source.signing(db -> {
+            if (db instanceof RemoteDatabase server) {
+                // Only the server can tell a missing table from a missing role.
+                return PendingCount.repeat(() -> server.execute(
+                        ProofCalls.evidence(question.table(), parameters(question), !withoutCompleteness)));
+            }
             UnknownTable.refuse(db, question.table());
-            return PendingCount.repeat(() -> db instanceof RemoteDatabase server
-                    ? server.execute(ProofCalls.evidence(question.table(), parameters(question), !withoutCompleteness))
-                    : embedded(db)
-                            .evidence(Objects.requireNonNull(source.directory()), question, !withoutCompleteness));
+            return PendingCount.repeat(() ->
+                    embedded(db).evidence(Objects.requireNonNull(source.directory()), question, !withoutCompleteness));
         });
         Evidence evidence = checked(bytes, question.wholeTable(), question);
         if (evidence.revisions().isEmpty() && !allowEmpty) {

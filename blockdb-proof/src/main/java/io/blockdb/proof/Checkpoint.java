@@ -104,9 +104,12 @@ public final class Checkpoint {
                 && parsed.signatures().size() == 1;
     }
 
-    /** Signs the same tree with the extension line of a count. The caller must have counted. */
-    public Checkpoint withCount(EntryCount count, VerifierKey key, KeyHolder holder) throws IOException {
-        return sign(key, text(origin, treeSize(), root()) + count.line() + "\n", holder);
+    /** Signs the same tree with one extension line. The caller must have checked what the line says. */
+    public Checkpoint withExtension(String line, VerifierKey key, KeyHolder holder) throws IOException {
+        if (line.isEmpty() || line.contains("\n")) {
+            throw new IllegalArgumentException("an extension must be one line without its line feed, and not empty");
+        }
+        return sign(key, text(origin, treeSize(), root()) + line + "\n", holder);
     }
 
     private String sealText(Hash contents) {

@@ -17,7 +17,7 @@ import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.EntryCount;
+import io.blockdb.proof.evidence.EntryCount;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;

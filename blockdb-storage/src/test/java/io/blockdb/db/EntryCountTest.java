@@ -10,8 +10,8 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.state.EntryCounter;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.EntryCount;
 import io.blockdb.proof.SigningKey;
+import io.blockdb.proof.evidence.EntryCount;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,7 +36,7 @@ class EntryCountTest {
             SigningKey other = SigningKey.of(new byte[SigningKey.SEED_LENGTH]);
             for (int claimed = 0; claimed <= 3; claimed++) {
                 EntryCount count = new EntryCount(EntryCount.hashOf(PAY), start, head.treeSize(), claimed);
-                Checkpoint asked = head.withCount(count, other.verifierKey(head.origin()), other);
+                Checkpoint asked = count.sign(head, other.verifierKey(head.origin()), other);
                 if (claimed == 2) {
                     assertEquals(count, EntryCount.in(db.cosign(asked)));
                 } else {

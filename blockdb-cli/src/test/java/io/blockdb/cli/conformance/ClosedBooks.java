@@ -15,7 +15,6 @@ import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceRights;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.EntryCount;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Sha256;
 import io.blockdb.proof.ShardLayout;
@@ -23,6 +22,7 @@ import io.blockdb.proof.SigningKey;
 import io.blockdb.proof.StateConfirmation;
 import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.evidence.EntryCount;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.testing.Together;
 import java.io.IOException;
@@ -164,7 +164,7 @@ final class ClosedBooks implements AutoCloseable {
         try {
             return own.withSignaturesOf(
                     count != null
-                            ? own.withCount(count, key, honest)
+                            ? count.sign(own, key, honest)
                             : Checkpoint.sign(key, own.treeSize(), own.root(), StateConfirmation.of(own), honest));
         } catch (MalformedException plain) {
             return own.withSignaturesOf(Checkpoint.sign(key, own.treeSize(), own.root(), honest));
@@ -175,7 +175,7 @@ final class ClosedBooks implements AutoCloseable {
     Checkpoint falseCount(Checkpoint tree, EntryCount count) throws IOException {
         VerifierKey current = first().keys().get(1).key();
         KeyFiles files = KeyFiles.in(directory, Options.defaults());
-        return tree.withCount(count, current, files.readIfKey(files.path(current.keyId())));
+        return count.sign(tree, current, files.readIfKey(files.path(current.keyId())));
     }
 
     /** Seals lines of shard 0. */

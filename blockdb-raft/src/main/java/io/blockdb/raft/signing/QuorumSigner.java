@@ -7,7 +7,7 @@ import io.blockdb.db.CannotSignException;
 import io.blockdb.db.CheckpointPendingException;
 import io.blockdb.db.Engine;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.EntryCount;
+import io.blockdb.proof.evidence.EntryCount;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.QuorumReplies;
 import io.blockdb.raft.group.MemberService;

@@ -10,11 +10,11 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.EntryCount;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.StateConfirmation;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.evidence.EntryCount;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.Set;
@@ -374,7 +374,7 @@ final class Checkpointer {
         requireExtends(tree);
         Checkpoint known = covering(tree.treeSize());
         SigningKeySelector.SelectedKey chosen = choose(keysToSign(), tree.treeSize(), known);
-        return tree.withCount(count, chosen.key().key(), chosen.holder());
+        return count.sign(tree, chosen.key().key(), chosen.holder());
     }
 
     /** Signs exactly the first blocks, which have this root. */

@@ -7,7 +7,7 @@ import io.blockdb.db.CheckpointPendingException;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.index.TableScanner;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.EntryCount;
+import io.blockdb.proof.evidence.EntryCount;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Comparator;

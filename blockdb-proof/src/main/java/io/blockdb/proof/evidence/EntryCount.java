@@ -1,9 +1,14 @@
-package io.blockdb.proof;
+package io.blockdb.proof.evidence;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.KeyHolder;
+import io.blockdb.proof.Sha256;
+import io.blockdb.proof.VerifierKey;
+import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record EntryCount(Hash table, long start, long end, long entries) {
     private static final Pattern NOTE =
-            Pattern.compile("(?:[^\\n]++\\n){3}count ([0-9a-f]{64})" + (" " + StateRoot.NUMBER).repeat(3) + "\\n\\n");
+            Pattern.compile("(?:[^\\n]++\\n){3}count ([0-9a-f]{64})" + " (0|[1-9][0-9]{0,15})".repeat(3) + "\\n\\n");
 
     /** The SHA-256 of a table's name. The line has it in place of the name, which may contain spaces. */
     public static Hash hashOf(TableName table) {
@@ -36,6 +41,11 @@ public record EntryCount(Hash table, long start, long end, long entries) {
                         Long.parseLong(note.group(3)),
                         Long.parseLong(note.group(4)))
                 : null;
+    }
+
+    /** Signs this count with the tree of a checkpoint. The caller must have counted. */
+    public Checkpoint sign(Checkpoint tree, VerifierKey key, KeyHolder holder) throws IOException {
+        return tree.withExtension(line(), key, holder);
     }
 
     /** The line, without its line feed. */

@@ -517,7 +517,6 @@ class OpenApiAnswersTest {
         }
     }
 
-    /** Tests a server that requires authentication. */
     private void changedFields() throws IOException {
         ask("createTable").body("{\"name\":\"books\",\"policy\":\"versioned\"}").expect(201);
         String put = "{\"table\":\"books\",\"key\":\"k\",\"value\":\"{\\\"n\\\":1}\"}";
@@ -527,8 +526,12 @@ class OpenApiAnswersTest {
         ask("put").body(put.replace("1", "true")).expect(201);
         ask("diff").with("table", "books").with("where", "n > 0").expect(200);
         ask("activity").with("where", "n > 0").with("limit", 2).expect(200);
+        Answer list = ask("put").body(put.replace("1", "[1,2]")).expect(201);
+        ask("put").body(put.replace("1", "[2,3]")).expect(201);
+        ask("diff").with("table", "books").with("from", list.field("height")).expect(200);
     }
 
+    /** Tests a server that requires authentication. */
     private void withAuthentication() throws Exception {
         Path path = directory.resolve("closed");
         String admin;

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Parameters;
 
 /** {@code check-evidence}: checks an evidence file offline, without running anything of it. */
@@ -161,8 +162,14 @@ public final class CheckEvidenceCommand extends RecordsCommand {
 
     private boolean answers(@Nullable Answer answer, EvidenceQuestion question) {
         if (answer == null) {
+            // All other options of an evidence file apply to a receipt too.
+            String option = spec().commandLine().getParseResult().matchedOptions().stream()
+                    .map(OptionSpec::longestName)
+                    .filter(ProofKind.RECEIPT::refuses)
+                    .findFirst()
+                    .orElse("a question");
             throw new UsageException(
-                    "a question does not apply to " + file
+                    option + " does not apply to " + file
                             + ", which is an evidence file with whole histories. Check it without a question, and read which records it has");
         }
         boolean same = answer.question().selectsAs(question);

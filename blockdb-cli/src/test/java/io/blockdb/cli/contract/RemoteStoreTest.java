@@ -72,7 +72,7 @@ class RemoteStoreTest extends StoreContract {
         return new Entry.Author("", null);
     }
 
-    private WriteResult write(WriteBatch batch) throws IOException {
+    private WriteResult writeWithoutAuthor(WriteBatch batch) throws IOException {
         return Task.await(store.write(batch, Runnable::run));
     }
 
@@ -80,7 +80,9 @@ class RemoteStoreTest extends StoreContract {
     void anErasedKeyIsNotAbsent() throws IOException {
         TableName table = TableName.of("erased");
         store.define(new Operation.CreateTable(table, TablePolicy.VERSIONED, true), "");
-        long sequence = write(new WriteBatch().put(table, KEY, KEY)).commit().sequence();
+        long sequence = writeWithoutAuthor(new WriteBatch().put(table, KEY, KEY))
+                .commit()
+                .sequence();
         long erasure = store.execute(AdminCalls.erase(table, KEY, sequence, "asked", Author.NONE, null))
                 .number("sequence_number");
 
@@ -100,7 +102,7 @@ class RemoteStoreTest extends StoreContract {
         for (byte key = 0; key < 6; key++) {
             batch.put(table, new byte[] {key}, "{}".getBytes(StandardCharsets.UTF_8));
         }
-        write(batch);
+        writeWithoutAuthor(batch);
         Moment now = Task.await(store.read(ReadPoint.NOW));
         Query query = Query.of(table).limit(2);
         byte[] position =
@@ -116,6 +118,6 @@ class RemoteStoreTest extends StoreContract {
     @Test
     void aConditionThatCannotBeSentIsNotDropped() {
         WriteBatch batch = new WriteBatch().put(KEY, KEY).expectAbsent(TableName.DEFAULT, new byte[] {1});
-        assertThrows(IllegalArgumentException.class, () -> write(batch));
+        assertThrows(IllegalArgumentException.class, () -> writeWithoutAuthor(batch));
     }
 }

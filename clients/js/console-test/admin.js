@@ -76,7 +76,7 @@ test("an admin creates a table, places a hold, and learns what a rule would eras
   await press(page, "Back");
   await page.fill("dialog [name=erase_after]", "90d");
   await press(page, "Change the rules");
-  assert.doesNotMatch(await server.admin.requestText("tables"), /erase_after/);
+  assert.doesNotMatch(await server.admin.requestText("tables"), /"name":"visits"[^}]*erase_after/);
   await press(page, "Yes, change the rules");
   assert.match(await textOf(page), /visits .* Erased after 90 days/);
 

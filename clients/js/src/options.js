@@ -159,7 +159,7 @@ export function checked(call, options, surplus = []) {
 }
 
 /**
- * A text may be a secret, so only its type is shown.
+ * A text may be confidential, so only its type is shown.
  *
  * @param {unknown} value
  */

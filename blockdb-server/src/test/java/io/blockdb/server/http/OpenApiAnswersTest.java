@@ -517,20 +517,6 @@ class OpenApiAnswersTest {
         }
     }
 
-    private void changedFields() throws IOException {
-        ask("createTable").body("{\"name\":\"books\",\"policy\":\"versioned\"}").expect(201);
-        String put = "{\"table\":\"books\",\"key\":\"k\",\"value\":\"{\\\"n\\\":1}\"}";
-        Answer first = ask("put").body(put).expect(201);
-        ask("put").body(put.replace('1', '2')).expect(201);
-        ask("diff").with("table", "books").with("from", first.field("height")).expect(200);
-        ask("put").body(put.replace("1", "true")).expect(201);
-        ask("diff").with("table", "books").with("where", "n > 0").expect(200);
-        ask("activity").with("where", "n > 0").with("limit", 2).expect(200);
-        Answer list = ask("put").body(put.replace("1", "[1,2]")).expect(201);
-        ask("put").body(put.replace("1", "[2,3]")).expect(201);
-        ask("diff").with("table", "books").with("from", list.field("height")).expect(200);
-    }
-
     /** Tests a server that requires authentication. */
     private void withAuthentication() throws Exception {
         Path path = directory.resolve("closed");
@@ -572,7 +558,7 @@ class OpenApiAnswersTest {
             new AskingAboutAccounts(asking).tokens();
             new AskingInTransactions(asking).authors();
             new AskingInTransactions(asking).surplusBodies();
-            changedFields();
+            new AskingAboutChanges(asking).everything();
             asking.of(server.port(), reader);
             ask("moment").with("table", "unused").with("at", Instant.now()).expect(200);
             asking.of(server.port(), admin);

@@ -1,0 +1,29 @@
+package io.blockdb.server.http;
+
+import io.blockdb.server.http.RunningServer.Answer;
+import java.io.IOException;
+
+/** Asks for lists of changes with changed fields, changed arrays, and values that a condition cannot compare. */
+record AskingAboutChanges(Asking asking) {
+    void everything() throws IOException {
+        asking.request("createTable")
+                .body("{\"name\":\"books\",\"policy\":\"versioned\"}")
+                .expect(201);
+        String put = "{\"table\":\"books\",\"key\":\"k\",\"value\":\"{\\\"n\\\":1}\"}";
+        Answer first = asking.request("put").body(put).expect(201);
+        asking.request("put").body(put.replace('1', '2')).expect(201);
+        asking.request("diff")
+                .with("table", "books")
+                .with("from", first.field("height"))
+                .expect(200);
+        asking.request("put").body(put.replace("1", "true")).expect(201);
+        asking.request("diff").with("table", "books").with("where", "n > 0").expect(200);
+        asking.request("activity").with("where", "n > 0").with("limit", 2).expect(200);
+        Answer list = asking.request("put").body(put.replace("1", "[1,2]")).expect(201);
+        asking.request("put").body(put.replace("1", "[2,3]")).expect(201);
+        asking.request("diff")
+                .with("table", "books")
+                .with("from", list.field("height"))
+                .expect(200);
+    }
+}

@@ -50,11 +50,8 @@ public final class HttpArguments {
     public static byte[] key(Context ctx, JsonByteEncoding encoding) {
         byte[] bytes = PercentDecoder.decoded(KEY_IN_PATH, KeyPath.raw(ctx.path()));
         String text = PercentDecoder.utf8(KEY_IN_PATH, bytes);
-        String copy = ctx.queryParam("_key");
         if (encoding == JsonByteEncoding.BASE64) {
-            bytes = encoding.decode(KEY_IN_PATH, withAllSlashes(standardAlphabet(text), copy));
-        } else if (copy != null) {
-            throw new IllegalArgumentException("_key repeats a key in base64: add encoding=base64, or leave it out");
+            bytes = encoding.decode(KEY_IN_PATH, withAllSlashes(standardAlphabet(text), ctx.queryParam("_key")));
         }
         return NameValidator.checkedKey(bytes, "the key");
     }

@@ -23,6 +23,9 @@ record AskingWithBadParameters(Asking asking, Description description) {
     }
 
     private void badParameter(String id, String name, String type) throws IOException {
+        if (name.equals("_key")) {
+            return; // Released servers ignore it, so no value is bad. NginxClientsTest sends that of another key.
+        }
         if (name.equals("ledger")) {
             Answer answer = asking.request(id).with(name, "00").expect(404);
             assertTrue(answer.field("message").contains("on this server: it keeps"), answer::toString);

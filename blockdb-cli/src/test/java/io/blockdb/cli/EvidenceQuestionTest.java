@@ -322,6 +322,6 @@ final class EvidenceQuestionTest {
         assertSays("leave out --format", evidence(2, "--from 0 --author ann --format 2"));
         assertFalse(Files.exists(temp.resolve("e.html")));
         assertSays("choice of records is not proved", evidence(0, "--from 0 --format 2"));
-        assertSays("a question does not apply", check(2, "-t pay --from 0"));
+        assertSays("--table does not apply", check(2, "-t pay --from 0"));
     }
 }

@@ -2,6 +2,7 @@ package io.blockdb.db.commit;
 
 import io.blockdb.db.Batch;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
 import io.blockdb.db.Outcome;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * Commits batches in groups: collects the waiting batches and hands them to the {@link Replication} together.
  *
  * <ol>
- * <li>A writer encodes and hashes its entries in its own thread and joins the queue.
+ * <li>A writer encodes and hashes its entries in its own thread and joins the queue. While background work is behind,
+ *   a batch of a client first waits in {@link DelayedWrites}. The database's own batches pass it there.
  * <li>If no other thread leads, the writer becomes the leader. It takes as many waiting batches as fit into one block
  *   and replicates them. A single writer does not queue and never waits for another thread.
  * <li>If another thread leads, the writer waits. A leader continues until its own batch was handed over. Then it wakes
@@ -69,9 +71,13 @@ final class CommitPipeline {
     private final Replication replication;
     private final int groupEntriesMax;
     private final Executor leaders;
+    private final DelayedWrites delayed;
 
     private final ConcurrentLinkedQueue<PendingBatch> queue = new ConcurrentLinkedQueue<>();
     private final Semaphore room = new Semaphore(QUEUE_ROOM, true);
+    /** Delayed batches may fill {@link #room}, so the batches that must pass them have their own. */
+    private final Semaphore unthrottledRoom = new Semaphore(QUEUE_ROOM, true);
+
     private final AtomicBoolean led = new AtomicBoolean();
     /** Whether {@link #leaders} was asked to lead and has not started yet. */
     private final AtomicBoolean leaderAsked = new AtomicBoolean();
@@ -98,6 +104,7 @@ final class CommitPipeline {
         this.replication = replication;
         this.groupEntriesMax = groupEntriesMax;
         this.leaders = leaders;
+        this.delayed = new DelayedWrites(state.throttle());
     }
 
     /** A batch in the queue. The thread that creates this hashes the batch. */
@@ -120,6 +127,9 @@ final class CommitPipeline {
 
         /** As in {@link #commitAsync}. Set before it joins the queue. */
         boolean verified;
+
+        /** Whether it still waits for the throttle. Its thread must not lead then. */
+        private volatile boolean held;
 
         /** Whether a leader has taken the batch from the queue to replicate it. */
         private volatile boolean taken;
@@ -145,6 +155,18 @@ final class CommitPipeline {
             return commit != null || failure != null;
         }
 
+        /** Whether it adds to the background work, as puts and deletes do. */
+        boolean hasClientData() {
+            Operation first = batch.operations().get(0);
+            return first instanceof Operation.Put || first instanceof Operation.Delete;
+        }
+
+        /** Whether the throttle may delay it. Open parts in other shards wait for a decision, so that is never delayed. */
+        boolean isThrottled() {
+            List<Operation> operations = batch.operations();
+            return hasClientData() && !(operations.get(operations.size() - 1) instanceof Operation.Decide);
+        }
+
         /** Space that the batch takes in the queue. */
         int queueBytes() {
             return (int) Math.max(QUEUE_ROOM / QUEUE_MAX, Math.min(QUEUE_ROOM, batch.blockBytes() / ROOM_UNIT));
@@ -160,14 +182,15 @@ final class CommitPipeline {
      */
     Commit commit(Batch batch) throws IOException {
         PendingBatch waiting = new PendingBatch(batch, Thread.currentThread(), null, null, timings);
-        if (leadAlone()) {
+        if (!mustWait(waiting) && leadAlone()) {
+            charge(waiting);
             commitAlone(waiting);
         } else {
             join(waiting);
         }
         boolean interrupted = false;
         while (!waiting.isDone()) {
-            if (!waiting.taken && led.compareAndSet(false, true)) {
+            if (!waiting.held && !waiting.taken && led.compareAndSet(false, true)) {
                 lead(waiting);
                 wakeNext();
             } else {
@@ -191,9 +214,9 @@ final class CommitPipeline {
         }
     }
 
-    /** Whether nobody leads at the moment. */
+    /** Whether nobody leads at the moment, and the throttle lets a write pass. */
     boolean isIdle() {
-        return !led.get();
+        return !led.get() && !delayed.mustWait();
     }
 
     /** Makes the caller the leader, unless another thread leads or waits. It must then call {@link #stopLeading}. */
@@ -233,7 +256,7 @@ final class CommitPipeline {
         PendingBatch waiting = new PendingBatch(batch, null, taker, answers, timings);
         waiting.verified = verified;
         join(waiting);
-        if (!led.get()) {
+        if (!waiting.held && !led.get()) {
             askForLeader();
         }
     }
@@ -252,8 +275,34 @@ final class CommitPipeline {
 
     private void join(PendingBatch waiting) {
         waiting.claims = indexes.claims(waiting.batch.operations());
-        room.acquireUninterruptibly(waiting.queueBytes());
+        roomOf(waiting).acquireUninterruptibly(waiting.queueBytes());
+        if (mustWait(waiting)) {
+            waiting.held = true;
+            delayed.add(waiting.batch.blockBytes(), () -> release(waiting));
+        } else {
+            charge(waiting);
+            queue.add(waiting);
+        }
+    }
+
+    private Semaphore roomOf(PendingBatch waiting) {
+        return waiting.isThrottled() ? room : unthrottledRoom;
+    }
+
+    private boolean mustWait(PendingBatch waiting) {
+        return waiting.isThrottled() && delayed.mustWait();
+    }
+
+    private void charge(PendingBatch waiting) {
+        if (waiting.hasClientData()) {
+            state.throttle().charge(waiting.batch.blockBytes());
+        }
+    }
+
+    private void release(PendingBatch waiting) {
         queue.add(waiting);
+        waiting.held = false;
+        wakeNext();
     }
 
     private void askForLeader() {
@@ -360,7 +409,7 @@ final class CommitPipeline {
             next.taken = true;
             group.add(next);
             queue.remove();
-            room.release(next.queueBytes());
+            roomOf(next).release(next.queueBytes());
         }
         return group;
     }
@@ -413,7 +462,8 @@ final class CommitPipeline {
 
     /** Waits until all batches are answered, then stops the engine, which refuses later ones. */
     void close() {
-        boolean interrupted = awaitUntil(() -> led.compareAndSet(false, true));
+        delayed.stop();
+        boolean interrupted = awaitUntil(() -> delayed.hasStopped() && led.compareAndSet(false, true));
         try {
             while (!queue.isEmpty()) {
                 commitGroup(takeGroup());

@@ -126,6 +126,7 @@ final class SinglePutFastPath {
         }
         LedgerPoint head = Objects.requireNonNull(ledger.head());
         index.blockInserted(head);
+        state.throttle().charge((long) entry.leaf().length + entry.value().value().length);
         independentAt = head.entries();
         state.publication().publishAll(head);
         return Optional.of(

@@ -249,6 +249,18 @@ public final class LsmIndex implements AutoCloseable {
         return room;
     }
 
+    /** How close writers are to a stall, from 0 to 1. It begins to rise at half of each limit. Takes no lock. */
+    public double pressure() {
+        if (failure != null || stopped) {
+            return 0;
+        }
+        IndexState now = state;
+        double active = (double) now.active().memoryBytes() / options.memtableSizeLimit();
+        double memtables = now.frozen().isEmpty() ? 0 : (now.frozen().size() + active) / options.memtablesMax();
+        double files = compactionBlocked ? 0 : (now.tables().version().level(0).size() + active) / levelZeroMax();
+        return Math.max(0, Math.min(1, 2 * Math.max(memtables, files) - 1));
+    }
+
     private boolean hasRoom() {
         IndexState now = state;
         return failure != null

@@ -8,6 +8,7 @@ import io.blockdb.base.Position;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Timings;
 import io.blockdb.db.duty.Duties;
+import io.blockdb.db.duty.WriteThrottle;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.index.OpenLedger;
@@ -44,6 +45,7 @@ public final class LedgerState implements OpenLedger {
 
     private final VisibilityTracker publication;
     private final Duties duties = new Duties();
+    private final WriteThrottle throttle = new WriteThrottle();
 
     /** Changed under {@link #commitLock}. */
     private volatile int level;
@@ -106,6 +108,7 @@ public final class LedgerState implements OpenLedger {
         this.syncedPosition = appliedPosition;
         this.publication = new VisibilityTracker(index, seen);
         this.damage = damage;
+        throttle.setSource("compaction", index::pressure);
     }
 
     @Override
@@ -134,6 +137,11 @@ public final class LedgerState implements OpenLedger {
     /** The background work of the database. */
     public Duties duties() {
         return duties;
+    }
+
+    /** Slows writers while the background work is behind. */
+    public WriteThrottle throttle() {
+        return throttle;
     }
 
     public Timings timings() {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.client.Batch;
 import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.Commit;
 import io.blockdb.client.Key;
 import io.blockdb.client.RefusedException;
 import io.blockdb.client.Scan;
@@ -24,9 +25,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -239,6 +244,52 @@ final class PreviousReleaseIT {
             run(previous, "cli check new.json --key all.vkey");
             stopAndCompareLedgers(members);
         } finally {
+            members.forEach(ClusterMember::close);
+        }
+    }
+
+    /** The leader merges the proposals of the upgraded members, while the third member writes too. */
+    @Test
+    void itsMemberAppliesMergedProposals() throws Exception {
+        List<ClusterMember> members = ClusterMember.prepare(3, temp);
+        ClusterMember old = members.get(2);
+        List<BlockDbClient> clients = new ArrayList<>();
+        try {
+            old.install(previous);
+            for (ClusterMember member : members) {
+                member.variables().put("BLOCKDB_CLUSTER_ELECTION_TIMEOUT", "3000");
+                member.start(members);
+            }
+            for (ClusterMember member : members) {
+                member.awaitServing();
+                clients.add(member.client());
+            }
+            while (ClusterMember.leader(members).equals(old)) {
+                old.stop();
+                old.start(members);
+                old.awaitServing();
+            }
+            Map<Long, Set<Integer>> proposers = new TreeMap<>();
+            while (Collections.frequency(proposers.values(), Set.of(0, 1)) < 10) {
+                List<CompletableFuture<Commit>> puts = new ArrayList<>();
+                for (int i = 0; i < 24; i++) {
+                    puts.add(clients.get(i % 3).putAsync(Key.of("orders", proposers.size() + "-" + i), new byte[1]));
+                }
+                for (int i = 0; i < puts.size(); i++) {
+                    proposers
+                            .computeIfAbsent(puts.get(i).join().height(), height -> new TreeSet<>())
+                            .add(i % 3);
+                }
+            }
+
+            assertTrue(proposers.values().stream().noneMatch(block -> block.contains(2) && block.size() > 1));
+            // A repeated put answers with the block of the first one, as that member has it.
+            Key last = Key.of("orders", "last");
+            assertEquals(
+                    clients.get(0).put(last, "v").blockHash(),
+                    clients.get(2).put(last, "v").blockHash());
+        } finally {
+            clients.forEach(BlockDbClient::close);
             members.forEach(ClusterMember::close);
         }
     }

@@ -1,28 +1,31 @@
 package io.blockdb.raft;
 
-import io.blockdb.db.Applied;
+import io.blockdb.db.Outcome;
 import io.blockdb.raft.catchup.SnapshotInstaller;
 import io.blockdb.raft.group.LedgerStateMachine;
 import io.blockdb.raft.health.FaultMonitor;
-import io.blockdb.raft.log.ProposalHeader;
 import io.blockdb.raft.reads.LinearizableReads;
 import io.blockdb.raft.signing.DivergenceDetector;
+import io.blockdb.raft.writes.ProposalMerger;
 import io.blockdb.raft.writes.Proposer;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Passes on what became of each entry of the log to the parts of a member that wait for it. */
 record ApplyDispatcher(
         Proposer proposer,
+        ProposalMerger merger,
         LinearizableReads reads,
         DivergenceDetector agreement,
         SnapshotInstaller refill,
         FaultMonitor faults)
         implements LedgerStateMachine.Listener {
     @Override
-    public void applied(ProposalHeader proposal, @Nullable Applied applied) {
+    public void applied(long process, long number, @Nullable List<Outcome> outcomes) {
         faults.applied();
-        proposer.applied(proposal, applied);
+        merger.ended(process, number);
+        proposer.applied(process, number, outcomes);
     }
 
     @Override

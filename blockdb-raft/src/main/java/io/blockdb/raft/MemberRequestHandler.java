@@ -139,8 +139,8 @@ final class MemberRequestHandler implements MemberService.Handler {
     }
 
     @Override
-    public SubmitOutcome propose(String caller, byte[] proposal) {
-        return awaitedCommits.whileProposing(caller, () -> member.submit(proposal));
+    public CompletableFuture<SubmitOutcome> propose(String caller, byte[] proposal) {
+        return member.merger.submit(caller, proposal);
     }
 
     @Override

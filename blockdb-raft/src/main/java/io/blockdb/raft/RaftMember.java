@@ -41,6 +41,7 @@ import io.blockdb.raft.signing.DivergenceDetector;
 import io.blockdb.raft.signing.MemberKeys;
 import io.blockdb.raft.signing.QuorumSigner;
 import io.blockdb.raft.upgrade.RulesVersionGate;
+import io.blockdb.raft.writes.ProposalMerger;
 import io.blockdb.raft.writes.Proposer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -73,6 +74,7 @@ public final class RaftMember implements AutoCloseable {
     private static final long ROUND_MILLIS = 200;
 
     final DiskMonitor disk;
+    final ProposalMerger merger;
     final PeerDirectory peerDirectory;
     final MemberChannels channels;
     final DivergenceDetector divergenceDetector;
@@ -129,8 +131,12 @@ public final class RaftMember implements AutoCloseable {
                 peerDirectory,
                 this::openDatabase,
                 KeyFiles.in(config.directory(), options));
-        this.proposer = new Proposer(
-                group, channels, this::submit, this::writeRefusal, gate, divergenceDetector, keys, threads);
+        this.merger = new ProposalMerger(
+                (followers, proposal) -> awaitedCommits.whileProposing(followers, () -> submit(proposal)),
+                threads::schedule,
+                System::nanoTime);
+        this.proposer =
+                new Proposer(group, channels, merger, this::writeRefusal, gate, divergenceDetector, keys, threads);
         this.reads =
                 new LinearizableReads(group, channels, proposer, config.times().election());
         this.membership = new Membership(
@@ -255,7 +261,7 @@ public final class RaftMember implements AutoCloseable {
                 options.environment().clock(),
                 directory,
                 host.threads.decoders,
-                new ApplyDispatcher(proposer, reads, divergenceDetector, snapshotInstaller, faultMonitor),
+                new ApplyDispatcher(proposer, merger, reads, divergenceDetector, snapshotInstaller, faultMonitor),
                 snapshotInstaller.isUnfinished());
         stateMachine = machine;
         reads.reached(-1);

@@ -19,6 +19,12 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public interface Replication {
+    /** The share of a group that needs a block of its own, in percent. */
+    int WHOLE_BLOCK = 100;
+
+    /** A writer has handed in a batch. Does not wait. */
+    default void batchArrived() {}
+
     /** Returns once another group can be committed. What is written in the meantime becomes part of that group. */
     default void awaitRoom() {}
 
@@ -35,6 +41,15 @@ public interface Replication {
      *     was written either
      */
     CompletableFuture<List<Outcome>> replicate(List<Batch> batches);
+
+    /**
+     * As {@link #replicate(List)}, for a group that may share its block with those of other members.
+     *
+     * @param share how much of a block it fills: 1 to {@link #WHOLE_BLOCK}
+     */
+    default CompletableFuture<List<Outcome>> replicate(List<Batch> batches, int share) {
+        return replicate(batches);
+    }
 
     /**
      * Returns once the ledger's first blocks may be signed. A cluster allows it after a majority of its members has reported the

@@ -105,13 +105,14 @@ public final class PipelinedStream {
     }
 
     /**
-     * The other end of lines: answers each request before it takes the next one, in the thread of the connection.
+     * The other end of lines: takes the requests in the thread of the connection, and sends the answers in their order.
      *
-     * @param answers gets the caller's id in Raft, which is empty for an older release, and the request
+     * @param answers gets the caller's id in Raft, which is empty for an older release, and the request. Its future must
+     *     not fail
      * @param needless whether nobody waits for an answer. Such answers are sent together, a moment later
      */
     public static ServerCallHandler<byte[], byte[]> answering(
-            BiFunction<String, byte[], byte[]> answers, Predicate<byte[]> needless) {
+            BiFunction<String, byte[], CompletableFuture<byte[]>> answers, Predicate<byte[]> needless) {
         return (call, headers) -> {
             String caller = Objects.toString(headers.get(RecipientId.CALLER), "");
             call.sendHeaders(new Metadata());
@@ -119,9 +120,15 @@ public final class PipelinedStream {
             return new ServerCall.Listener<>() {
                 private final List<byte[]> owed = new ArrayList<>();
 
+                /** Completes once all requests so far have their answers. */
+                private CompletableFuture<?> answered = CompletableFuture.completedFuture(null);
+
                 @Override
                 public void onMessage(byte[] request) {
-                    byte[] answer = answers.apply(caller, request);
+                    answered = answered.thenAcceptBoth(answers.apply(caller, request), (before, answer) -> owe(answer));
+                }
+
+                private void owe(byte[] answer) {
                     synchronized (call) {
                         owed.add(answer);
                         if (!needless.test(answer)) {

@@ -9,13 +9,14 @@ import io.blockdb.base.Position;
 import io.blockdb.db.Applied;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Engine;
+import io.blockdb.db.Outcome;
 import io.blockdb.db.Proposal;
 import io.blockdb.io.Environment.Clock;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.LedgerSnapshot;
-import io.blockdb.raft.log.ProposalCodec;
+import io.blockdb.raft.log.MergedProposal;
 import io.blockdb.raft.log.ProposalHeader;
 import io.blockdb.raft.log.RaftPositions;
 import io.blockdb.raft.ratis.DurableStateMachine;
@@ -86,7 +87,7 @@ public final class LedgerStateMachine extends DurableStateMachine {
     /** Gets the results of entries. Called from the updater thread, so it must not block. */
     public interface Listener {
         /** A proposal was applied; null: it was void, because it was made for another term. */
-        void applied(ProposalHeader proposal, @Nullable Applied applied);
+        void applied(long proposer, long number, @Nullable List<Outcome> outcomes);
 
         /** The log was applied up to an entry. No entry of an earlier term follows. */
         void reached(long term, long index);
@@ -237,16 +238,16 @@ public final class LedgerStateMachine extends DurableStateMachine {
     /** A proposal that is read and hashed while it is on its way to a majority. */
     private final class DecodedProposal {
         final ProposalHeader head;
-        final CompletableFuture<List<Batch>> batches;
+        final CompletableFuture<MergedProposal> content;
 
         DecodedProposal(byte[] bytes) throws IOException {
             ByteReader in = new ByteReader("Raft log", 0, bytes, 0, bytes.length);
             head = ProposalHeader.read(in);
 
-            batches = CompletableFuture.supplyAsync(
+            content = CompletableFuture.supplyAsync(
                     () -> {
                         try {
-                            return ProposalCodec.read(in);
+                            return MergedProposal.read(head, in);
                         } catch (IOException e) {
                             throw new UncheckedIOException(e);
                         }
@@ -315,7 +316,11 @@ public final class LedgerStateMachine extends DurableStateMachine {
 
     /** Applies an entry, and waits while this machine cannot store it. Tells the listener the result. */
     private void applyWhenPossible(DecodedProposal proposal, LogEntryProto entry) throws IOException {
-        List<Batch> batches = proposal.head.term() == entry.getTerm() ? batches(proposal) : null;
+        List<Batch> batches =
+                proposal.head.term() == entry.getTerm() ? content(proposal).batches() : null;
+        List<MergedProposal.Source> sources = batches != null || proposal.head.isMerged()
+                ? content(proposal).sources()
+                : List.of(new MergedProposal.Source(proposal.head.proposer(), proposal.head.number(), 0));
         Position position = RaftPositions.of(group(), entry.getTerm(), entry.getIndex());
         long arrivedBefore = arrivedBytes.get();
         for (; ; ) {
@@ -334,7 +339,7 @@ public final class LedgerStateMachine extends DurableStateMachine {
                 if (fetched) {
                     listener.skipped();
                 } else {
-                    listener.applied(proposal.head, done);
+                    tellApplied(sources, done);
                 }
                 return;
             } catch (IOException e) {
@@ -352,13 +357,25 @@ public final class LedgerStateMachine extends DurableStateMachine {
         }
     }
 
+    private void tellApplied(List<MergedProposal.Source> sources, @Nullable Applied done) {
+        int from = 0;
+        for (MergedProposal.Source source : sources) {
+            int to = from + source.batches();
+            listener.applied(
+                    source.proposer(),
+                    source.number(),
+                    done == null ? null : done.outcomes().subList(from, to));
+            from = to;
+        }
+    }
+
     private boolean skipsAll() {
         return awaitsBlocks || abandoned;
     }
 
-    private static List<Batch> batches(DecodedProposal proposal) throws IOException {
+    private static MergedProposal content(DecodedProposal proposal) throws IOException {
         try {
-            return proposal.batches.join();
+            return proposal.content.join();
         } catch (CompletionException e) {
             throw e.getCause() instanceof UncheckedIOException io ? io.getCause() : new IOException(e.getCause());
         }

@@ -105,7 +105,7 @@ public final class MemberService {
          *
          * @param caller the id in Raft of the member that waits for the commit; empty if it is not known
          */
-        SubmitOutcome propose(String caller, byte[] proposal);
+        CompletableFuture<SubmitOutcome> propose(String caller, byte[] proposal);
 
         /** @param reader as the caller of {@link #propose}; null if no client waits for a commit */
         LogState logState(@Nullable String reader);
@@ -186,13 +186,16 @@ public final class MemberService {
                 .addMethod(
                         PROPOSE,
                         PipelinedStream.answering(
-                                (caller, request) ->
-                                        handler.propose(caller, request).name().getBytes(UTF_8),
+                                (caller, request) -> handler.propose(caller, request)
+                                        .handle((outcome, failure) ->
+                                                failure == null ? outcome.name().getBytes(UTF_8) : UNKNOWN),
                                 answer -> Arrays.equals(answer, UNKNOWN)))
                 .addMethod(
                         LOG_STATE,
                         PipelinedStream.answering(
-                                (caller, request) -> handler.logState(caller).encode(), answer -> false))
+                                (caller, request) -> CompletableFuture.completedFuture(
+                                        handler.logState(caller).encode()),
+                                answer -> false))
                 .addMethod(
                         LOG_END,
                         unary(workers, request -> handler.logState(null).encode()))

@@ -132,6 +132,23 @@ public final class MemberThreads {
         unfinished++;
     }
 
+    /** Runs a task in a worker after some time. It runs even if this replica has stopped, so that it can answer those who wait. */
+    public void schedule(long nanos, Runnable task) {
+        Runnable start = () -> {
+            try {
+                work(task);
+            } catch (RejectedExecutionException hasStopped) {
+                CompletableFuture<?> unused = CompletableFuture.runAsync(task);
+            }
+        };
+        if (nanos > 0) {
+            CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run)
+                    .execute(start);
+        } else {
+            start.run();
+        }
+    }
+
     /** The timer serves all replicas, so it only hands tasks to workers. */
     private synchronized void every(long millis, Runnable task) {
         repeated.add(shared.timer.scheduleWithFixedDelay(() -> run(task), millis, millis, TimeUnit.MILLISECONDS));

@@ -94,42 +94,44 @@ public final class ProposalCodec {
     public static void write(ByteWriter out, List<Batch> batches) {
         out.varint(batches.size());
         for (Batch batch : batches) {
-            out.text(batch.author());
-            byte[] requestId = batch.requestId();
-            out.u8(requestId == null ? 0 : requestId.length);
-            if (requestId != null) {
-                out.bytes(requestId);
-            }
-            List<Operation> operations = batch.operations();
-            boolean marked = !batch.hasFormerRules() && dependsOnRules(batch);
-            Batch.RuleCheck check = batch.ruleCheck();
-            boolean checked = !check.equals(Batch.RuleCheck.NONE);
-            boolean skips = !batch.countsDeletedKeys() && hasRanges(batch);
-            out.varint((marked ? 1 : 0)
-                    + (skips ? 1 : 0)
-                    + (checked ? 1 : 0)
-                    + batch.conditions().size()
-                    + operations.size());
-            if (marked) {
-                out.u8(CURRENT_RULES);
-            }
-            if (skips) {
-                out.u8(SKIPS_DELETED_KEYS);
-            }
-            if (checked) {
-                out.u8(RULE_CHECK)
-                        .varint(check.entries())
-                        .varint(check.violations().size());
-                check.violations().forEach(out::varint);
-            }
-            for (Condition condition : batch.conditions()) {
-                write(out, condition);
-            }
-            for (int i = 0; i < operations.size(); i++) {
-                write(out, operations.get(i));
-                byte[] salt = batch.salt(i);
-                out.u8(salt.length).bytes(salt);
-            }
+            write(out, batch);
+        }
+    }
+
+    static void write(ByteWriter out, Batch batch) {
+        out.text(batch.author());
+        byte[] requestId = batch.requestId();
+        out.u8(requestId == null ? 0 : requestId.length);
+        if (requestId != null) {
+            out.bytes(requestId);
+        }
+        List<Operation> operations = batch.operations();
+        boolean marked = !batch.hasFormerRules() && dependsOnRules(batch);
+        Batch.RuleCheck check = batch.ruleCheck();
+        boolean checked = !check.equals(Batch.RuleCheck.NONE);
+        boolean skips = !batch.countsDeletedKeys() && hasRanges(batch);
+        out.varint((marked ? 1 : 0)
+                + (skips ? 1 : 0)
+                + (checked ? 1 : 0)
+                + batch.conditions().size()
+                + operations.size());
+        if (marked) {
+            out.u8(CURRENT_RULES);
+        }
+        if (skips) {
+            out.u8(SKIPS_DELETED_KEYS);
+        }
+        if (checked) {
+            out.u8(RULE_CHECK).varint(check.entries()).varint(check.violations().size());
+            check.violations().forEach(out::varint);
+        }
+        for (Condition condition : batch.conditions()) {
+            write(out, condition);
+        }
+        for (int i = 0; i < operations.size(); i++) {
+            write(out, operations.get(i));
+            byte[] salt = batch.salt(i);
+            out.u8(salt.length).bytes(salt);
         }
     }
 

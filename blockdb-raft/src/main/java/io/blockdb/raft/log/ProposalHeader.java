@@ -5,6 +5,7 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.db.Replication;
 import java.nio.ByteBuffer;
 
 /**
@@ -20,6 +21,8 @@ import java.nio.ByteBuffer;
  *   41 32  hash of the newest of them
  *   73     the batches, see {@link ProposalCodec}
  * </pre>
+ *
+ * <p>On the way to the leader, byte 25 holds the proposal's {@link #share}. A leader of any release overwrites it.
  *
  * @param term term for which the proposal was made
  * @param proposer id of the process that proposed it
@@ -47,6 +50,28 @@ public record ProposalHeader(long term, long proposer, long number, long timesta
     /** Whether a proposal has a batch, so that it may make a block. */
     public static boolean hasBatches(byte[] proposal) {
         return proposal[LENGTH] != 0;
+    }
+
+    public static boolean hasSeveralBatches(byte[] proposal) {
+        return Byte.toUnsignedInt(proposal[LENGTH]) > 1;
+    }
+
+    /** Allows the leader to merge a proposal with others. */
+    public static void setShare(byte[] proposal, int share) {
+        proposal[LEADERS_PART] = (byte) share;
+    }
+
+    /**
+     * How much of a block a proposal fills, in percent. Releases up to 0.3.0 leave this 0. They would not find their
+     * proposals in a merged entry, so each counts as a whole block.
+     */
+    public static int share(byte[] proposal) {
+        return proposal[LEADERS_PART] > 0 ? proposal[LEADERS_PART] : Replication.WHOLE_BLOCK;
+    }
+
+    /** Whether the entry is a {@link MergedProposal} of several sources. */
+    public boolean isMerged() {
+        return number == 0;
     }
 
     /** Fills in the leader's part. */

@@ -18,12 +18,16 @@ public final class AwaitedCommits {
      */
     public record Follower(RaftPeer peer, long matchIndex, long silenceMillis) {}
 
-    /** Submits the proposal of a follower, which then gets the entry and its commit without delay. */
-    public <T> T whileProposing(String follower, Supplier<T> submit) {
-        forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex()));
+    /** Submits the proposals of some followers, which then get the entry and its commit without delay. */
+    public <T> T whileProposing(List<String> followers, Supplier<T> submit) {
+        for (String follower : followers) {
+            forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex()));
+        }
         T submitted = submit.get();
         // Another entry may have come between.
-        forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex() - 1));
+        for (String follower : followers) {
+            forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex() - 1));
+        }
         return submitted;
     }
 

@@ -2,7 +2,6 @@ package io.blockdb.raft.writes;
 
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Hash;
-import io.blockdb.db.Applied;
 import io.blockdb.db.Batch;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Outcome;
@@ -27,7 +26,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -54,15 +52,19 @@ public final class Proposer implements Replication {
 
     private static final long RETRY_MILLIS = 10;
 
+    /** A larger proposal is worth a round of its own, and is not merged with others. */
+    private static final int MERGED_BYTES_MAX = 32 << 10;
+
     private final ReplicationGroup group;
     private final MemberChannels channels;
-    private final Submitter submitter;
+    private final ProposalMerger merger;
     private final Supplier<String> refusal;
     private final RulesVersionGate gate;
     private final DivergenceDetector divergenceDetector;
     private final MemberKeys keys;
     private final MemberThreads threads;
     private final long process = ThreadLocalRandom.current().nextLong();
+    private final GroupLinger linger = new GroupLinger(System::nanoTime);
     private final AtomicLong numbers = new AtomicLong();
     private final Map<Long, InFlightProposal> pending = new ConcurrentHashMap<>();
     /**
@@ -91,11 +93,13 @@ public final class Proposer implements Replication {
     /** A proposal that is not answered. */
     private static final class InFlightProposal {
         final List<Batch> batches;
-        final CompletableFuture<Applied> answer = new CompletableFuture<>();
+        final int share;
+        final CompletableFuture<List<Outcome>> answer = new CompletableFuture<>();
         final long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
         volatile long term;
 
-        InFlightProposal(List<Batch> batches) {
+        InFlightProposal(List<Batch> batches, int share) {
+            this.share = share;
             this.batches = batches;
         }
 
@@ -104,17 +108,11 @@ public final class Proposer implements Replication {
         }
     }
 
-    /** Submits proposals to Raft in this process, which leads.  */
-    @FunctionalInterface
-    public interface Submitter {
-        SubmitOutcome submit(byte[] proposal);
-    }
-
     /** @param refusal why this member takes no writes for the time being; empty if it does */
     public Proposer(
             ReplicationGroup group,
             MemberChannels channels,
-            Submitter submitter,
+            ProposalMerger merger,
             Supplier<String> refusal,
             RulesVersionGate gate,
             DivergenceDetector divergenceDetector,
@@ -122,7 +120,7 @@ public final class Proposer implements Replication {
             MemberThreads threads) {
         this.group = group;
         this.channels = channels;
-        this.submitter = submitter;
+        this.merger = merger;
         this.refusal = refusal;
         this.gate = gate;
         this.divergenceDetector = divergenceDetector;
@@ -130,11 +128,17 @@ public final class Proposer implements Replication {
         this.threads = threads;
     }
 
+    @Override
+    public void batchArrived() {
+        linger.batchArrived();
+    }
+
     /** Only one thread hands over groups, so the room that it has seen is still there when it does. */
     @Override
     public void awaitRoom() {
         room.acquireUninterruptibly();
         room.release();
+        linger.await();
         if (crowded) {
             turn = threads.awaitTurn();
         }
@@ -142,6 +146,11 @@ public final class Proposer implements Replication {
 
     @Override
     public CompletableFuture<List<Outcome>> replicate(List<Batch> batches) {
+        return replicate(batches, WHOLE_BLOCK);
+    }
+
+    @Override
+    public CompletableFuture<List<Outcome>> replicate(List<Batch> batches, int share) {
         List<Batch> understood;
         try {
             understood = gate.pass(batches);
@@ -151,17 +160,18 @@ public final class Proposer implements Replication {
         room.acquireUninterruptibly();
         crowded = batches.size() > 1;
         Runnable endTurn = turn;
-        return propose(understood)
-                .whenComplete((applied, failure) -> {
-                    endTurn.run();
-                    room.release();
-                })
-                .thenApply(Applied::outcomes);
+        long begun = System.nanoTime();
+        return propose(understood, share).whenComplete((applied, failure) -> {
+            // After a full group, the next one is likely to be full without these writers.
+            linger.answering(share < WHOLE_BLOCK / 2 ? batches.size() : 0, System.nanoTime() - begun);
+            endTurn.run();
+            room.release();
+        });
     }
 
     /** Appends an entry without writes, and completes once this member has applied it. Returns at once. */
     public CompletableFuture<Void> proposeNothing() {
-        InFlightProposal proposal = new InFlightProposal(List.of());
+        InFlightProposal proposal = new InFlightProposal(List.of(), WHOLE_BLOCK);
         sendAfter(proposal, 0);
         return proposal.answer.thenApply(applied -> null);
     }
@@ -171,8 +181,8 @@ public final class Proposer implements Replication {
         return closed || obstacle != null;
     }
 
-    private CompletableFuture<Applied> propose(List<Batch> batches) {
-        InFlightProposal proposal = new InFlightProposal(batches);
+    private CompletableFuture<List<Outcome>> propose(List<Batch> batches, int share) {
+        InFlightProposal proposal = new InFlightProposal(batches, share);
         send(proposal);
         return proposal.answer;
     }
@@ -182,10 +192,14 @@ public final class Proposer implements Replication {
         try {
             trySend(proposal);
         } catch (RuntimeException | Error e) {
-            pending.values().remove(proposal);
-            proposal.answer.completeExceptionally(
-                    new OutcomeUnknownException("the write could not be sent to the leader: " + e, e));
+            failSending(proposal, e);
         }
+    }
+
+    private void failSending(InFlightProposal proposal, Throwable cause) {
+        pending.values().remove(proposal);
+        proposal.answer.completeExceptionally(
+                new OutcomeUnknownException("the write could not be sent to the leader: " + cause, cause));
     }
 
     private void trySend(InFlightProposal proposal) {
@@ -221,11 +235,15 @@ public final class Proposer implements Replication {
         }
         ByteWriter out = ProposalHeader.begin(term, process, number);
         ProposalCodec.write(out, proposal.batches);
-        CompletableFuture<SubmitOutcome> submitted = group.isSelf(leader)
-                ? CompletableFuture.completedFuture(submitter.submit(out.toBytes()))
-                : MemberService.propose(channels, leader, out.toBytes());
+        byte[] bytes = out.toBytes();
+        ProposalHeader.setShare(bytes, bytes.length > MERGED_BYTES_MAX ? WHOLE_BLOCK : proposal.share);
+        boolean leads = group.isSelf(leader);
+        CompletableFuture<SubmitOutcome> submitted =
+                leads ? merger.submit(null, bytes) : MemberService.propose(channels, leader, bytes);
         CompletableFuture<?> unused = submitted.whenComplete((answer, failure) -> {
-            if (answer == SubmitOutcome.NOT_APPENDED) {
+            if (leads && failure != null) {
+                failSending(proposal, failure);
+            } else if (answer == SubmitOutcome.NOT_APPENDED) {
                 sendAgain(number);
             } else if (answer == SubmitOutcome.DISK_FULL && pending.remove(number) != null) {
                 proposal.answer.completeExceptionally(
@@ -256,30 +274,21 @@ public final class Proposer implements Replication {
     }
 
     private void sendAfter(InFlightProposal proposal, long millis) {
-        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, this::runSoon)
-                .execute(() -> send(proposal));
-    }
-
-    private void runSoon(Runnable task) {
-        try {
-            threads.workers.execute(task);
-        } catch (RejectedExecutionException stopped) {
-            task.run(); // Answers that this server is stopping.
-        }
+        threads.schedule(TimeUnit.MILLISECONDS.toNanos(millis), () -> send(proposal));
     }
 
     /** A proposal was applied here; null: it was void. */
-    public void applied(ProposalHeader head, @Nullable Applied applied) {
-        if (head.proposer() != process) {
+    public void applied(long proposer, long number, @Nullable List<Outcome> outcomes) {
+        if (proposer != process) {
             return;
         }
-        if (applied == null) {
-            sendAgain(head.number());
+        if (outcomes == null) {
+            sendAgain(number);
             return;
         }
-        InFlightProposal proposal = pending.remove(head.number());
+        InFlightProposal proposal = pending.remove(number);
         if (proposal != null) {
-            proposal.answer.complete(applied);
+            proposal.answer.complete(outcomes);
         }
     }
 

@@ -21,11 +21,24 @@ class PipelinedStreamTest {
     private static final MethodDescriptor<byte[], byte[]> ECHO = Rpc.method("test", "Echo", MethodType.BIDI_STREAMING);
     private static final byte[] NEEDLESS = {0};
     private static final byte[] NEEDED = {1};
+    private static final byte[] LATE = {2};
+    private static final byte[] RELEASE = {3};
+
+    private final CompletableFuture<byte[]> late = new CompletableFuture<>();
+
+    /** Echoes a request. The answer to {@link #LATE} is ready only once {@link #RELEASE} has come. */
+    private CompletableFuture<byte[]> echo(byte[] request) {
+        if (request[0] == RELEASE[0]) {
+            late.complete(LATE);
+        }
+        return request[0] == LATE[0] ? late : CompletableFuture.completedFuture(request);
+    }
 
     @Test
     void needlessAnswersComeLaterAndKeepTheirOrder() throws IOException {
         ServerServiceDefinition echo = ServerServiceDefinition.builder("test")
-                .addMethod(ECHO, PipelinedStream.answering((caller, request) -> request, answer -> answer[0] == 0))
+                .addMethod(
+                        ECHO, PipelinedStream.answering((caller, request) -> echo(request), answer -> answer[0] == 0))
                 .build();
         try (EventLoops loops = new EventLoops("test");
                 MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
@@ -43,6 +56,12 @@ class PipelinedStreamTest {
                 assertArrayEquals(NEEDED, stream.send(NEEDED).join());
                 assertTrue(first.isDone());
                 assertArrayEquals(NEEDLESS, stream.send(NEEDLESS).join());
+
+                CompletableFuture<byte[]> slow = stream.send(LATE);
+                CompletableFuture<byte[]> quick = stream.send(NEEDED);
+                assertArrayEquals(RELEASE, stream.send(RELEASE).join());
+                assertArrayEquals(LATE, slow.join());
+                assertArrayEquals(NEEDED, quick.join());
             } finally {
                 server.shutdownNow();
             }

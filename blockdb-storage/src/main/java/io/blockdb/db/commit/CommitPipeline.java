@@ -167,6 +167,10 @@ final class CommitPipeline {
             return hasClientData() && !(operations.get(operations.size() - 1) instanceof Operation.Decide);
         }
 
+        int entries() {
+            return batch.operations().size() + (batch.requestId() == null ? 0 : 1);
+        }
+
         /** Space that the batch takes in the queue. */
         int queueBytes() {
             return (int) Math.max(QUEUE_ROOM / QUEUE_MAX, Math.min(QUEUE_ROOM, batch.blockBytes() / ROOM_UNIT));
@@ -208,6 +212,7 @@ final class CommitPipeline {
     private void commitAlone(PendingBatch waiting) {
         waiting.taken = true;
         try {
+            replication.batchArrived();
             commitGroup(List.of(waiting));
         } finally {
             stopLeading();
@@ -281,7 +286,7 @@ final class CommitPipeline {
             delayed.add(waiting.batch.blockBytes(), () -> release(waiting));
         } else {
             charge(waiting);
-            queue.add(waiting);
+            enqueue(waiting);
         }
     }
 
@@ -300,9 +305,14 @@ final class CommitPipeline {
     }
 
     private void release(PendingBatch waiting) {
-        queue.add(waiting);
+        enqueue(waiting);
         waiting.held = false;
         wakeNext();
+    }
+
+    private void enqueue(PendingBatch waiting) {
+        queue.add(waiting);
+        replication.batchArrived();
     }
 
     private void askForLeader() {
@@ -364,7 +374,7 @@ final class CommitPipeline {
             batches.add(waiting.batch);
         }
         underWay.incrementAndGet();
-        CompletableFuture<?> unused = replicate(batches).whenComplete((outcomes, failure) -> {
+        CompletableFuture<?> unused = replicate(batches, shareOfBlock(group)).whenComplete((outcomes, failure) -> {
             try {
                 if (failure == null) {
                     answer(group, outcomes);
@@ -379,10 +389,28 @@ final class CommitPipeline {
         });
     }
 
-    private CompletableFuture<List<Outcome>> replicate(List<Batch> batches) {
+    /** How much a group uses of the tightest limit of {@link #takeGroup}, in percent and rounded up. */
+    private int shareOfBlock(List<PendingBatch> group) {
+        double entries = 0;
+        double bytes = 0;
+        double claims = 0;
+        for (PendingBatch each : group) {
+            if (each.verified) {
+                return Replication.WHOLE_BLOCK;
+            }
+            entries += each.entries();
+            bytes += (double) each.batch.blockBytes();
+            claims += each.claims;
+        }
+        double used =
+                Math.max(entries / groupEntriesMax, Math.max(bytes / GROUP_BYTES_MAX, claims / UniqueClaims.BATCH_MAX));
+        return (int) Math.ceil(Math.min(1, used) * Replication.WHOLE_BLOCK);
+    }
+
+    private CompletableFuture<List<Outcome>> replicate(List<Batch> batches, int share) {
         try {
             state.checkWritable();
-            return replication.replicate(batches);
+            return replication.replicate(batches, share);
         } catch (ReadOnlyException | RuntimeException | Error e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -394,7 +422,7 @@ final class CommitPipeline {
         long bytes = 0;
         long claims = 0;
         for (PendingBatch next; (next = queue.peek()) != null; ) {
-            entries += next.batch.operations().size() + (next.batch.requestId() == null ? 0 : 1);
+            entries += next.entries();
             bytes += next.batch.blockBytes();
             claims += next.claims;
             if (!group.isEmpty()

@@ -1,0 +1,77 @@
+package io.blockdb.raft.log;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.db.Batch;
+import io.blockdb.db.Operation;
+import io.blockdb.db.format.SystemTables;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Several proposals of one term as one entry of the Raft log, which makes one block.
+ *
+ * <p>The entry is an ordinary proposal with the number 0, which no proposer uses. It has the batches of all its sources in their
+ * order, and one more batch, the trailer. The trailer is a put whose value lists the sources:
+ *
+ * <pre>
+ *   for each source: i64 proposer | i64 number | varint batches
+ * </pre>
+ *
+ * <p>The put goes to a system table, so the rules of every release refuse it. A release that knows nothing of merging therefore
+ * makes the same block.
+ *
+ * @param batches without the trailer
+ */
+public record MergedProposal(List<Source> sources, List<Batch> batches) {
+    private static final byte[] TRAILER_KEY = "merged".getBytes(UTF_8);
+
+    /** One member's proposal, and how many batches it has. */
+    public record Source(long proposer, long number, int batches) {}
+
+    /** Merges proposals that were all made for the same term. */
+    public static byte[] encode(long term, List<byte[]> proposals) throws IOException {
+        ByteWriter sources = new ByteWriter(64);
+        ByteWriter batches = new ByteWriter(4096);
+        long total = 1;
+        for (byte[] proposal : proposals) {
+            ByteReader in = new ByteReader("proposal", 0, proposal, 0, proposal.length);
+            ProposalHeader head = ProposalHeader.read(in);
+            long count = in.varint();
+            total += count;
+            sources.i64(head.proposer()).i64(head.number()).varint(count);
+            batches.bytes(proposal, proposal.length - in.remaining(), in.remaining());
+        }
+        Operation trailer = new Operation.Put(SystemTables.FORMAT, TRAILER_KEY, sources.toBytes(), 0);
+        ProposalCodec.write(batches, new Batch("", List.of(trailer), List.of(Batch.NO_SALT), null));
+        return ProposalHeader.begin(term, 0, 0)
+                .varint(total)
+                .bytes(batches.array(), 0, batches.size())
+                .toBytes();
+    }
+
+    /** Reads what follows the header of an entry. One that was not merged has one source. */
+    public static MergedProposal read(ProposalHeader head, ByteReader in) throws CorruptionException {
+        List<Batch> batches = ProposalCodec.read(in);
+        if (!head.isMerged()) {
+            return new MergedProposal(List.of(new Source(head.proposer(), head.number(), batches.size())), batches);
+        }
+        int last = batches.size() - 1;
+        if (last < 0 || !(batches.get(last).operations().get(0) instanceof Operation.Put trailer)) {
+            throw in.corrupt(0, "the merged proposal has no trailer");
+        }
+        ByteReader list = new ByteReader("trailer in the Raft log", 0, trailer.value(), 0, trailer.value().length);
+        List<Source> sources = new ArrayList<>();
+        for (int left = last; left > 0; ) {
+            Source source = new Source(list.i64(), list.i64(), list.varint(left, "the number of batches"));
+            sources.add(source);
+            left -= source.batches();
+        }
+        list.expectEnd("trailer");
+        return new MergedProposal(sources, batches.subList(0, last));
+    }
+}

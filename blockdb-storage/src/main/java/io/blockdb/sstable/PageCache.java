@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * read since the hand last passed it, and evicts it otherwise. Unlike LRU, a hit only writes a flag, so reads take no
  * lock. Pages that are read only once are evicted before those that are read again.
  *
+ * <p>A full cache {@linkplain #admits admits} only a few of the pages that it lacks. A page that is read often
+ * soon gets in. Random reads of a large index then leave its filters in the cache, and make little garbage.
+ *
  * <p>The pages are distributed over segments by hash. Each segment has its own lock, hand and share of the size. Only
  * adding a page takes the lock. A page larger than a segment's share is not cached.
  *
@@ -24,6 +27,12 @@ public final class PageCache {
     private static final int SEGMENTS_MAX = 16;
     /** Minimum size of a segment, so that it can hold a page with a large value. */
     private static final long SEGMENT_BYTES_MIN = 4 << 20;
+
+    /** A full cache admits one of this many pages. */
+    private static final int MISSES_PER_ADMISSION = 16;
+
+    /** A segment with less free memory is full. An index page takes about this much. */
+    private static final int FREE_BYTES_MIN = 12 << 10;
 
     /** Above the file numbers of one database. */
     private static final int FILE_NUMBER_BITS = 40;
@@ -117,6 +126,11 @@ public final class PageCache {
         return bytes;
     }
 
+    /** Whether a reader should add the missing page at an offset of a file. Otherwise it uses the page once. */
+    boolean admits(long fileNumber, long offset) {
+        return segment(hash(numberOf(fileNumber), offset)).admits();
+    }
+
     /**
      * Adds a page, if it fits and no other thread has added it. While it is cached, it is also at a place in an array of
      * shortcuts, and no longer at an earlier such place.
@@ -180,11 +194,14 @@ public final class PageCache {
         private final long capacity;
         private final AtomicReferenceArray<@Nullable SstablePage> buckets;
 
-        @GuardedBy("this")
-        private long bytes;
+        /** Changed only under the lock. */
+        private final AtomicLong bytes = new AtomicLong();
 
         @GuardedBy("this")
         private @Nullable SstablePage hand;
+
+        /** How many pages asked to enter while it was full. A race can only let another page in. */
+        private int candidates;
 
         Segment(long capacity) {
             this.capacity = capacity;
@@ -227,13 +244,13 @@ public final class PageCache {
 
         @GuardedBy("this")
         private SstablePage add(SstablePage added, int hash) {
-            while (bytes + added.memoryBytes() > capacity) {
+            while (bytes() + added.memoryBytes() > capacity) {
                 makeRoom();
             }
             int bucket = bucket(hash);
             added.nextInChain = buckets.get(bucket);
             buckets.set(bucket, added);
-            bytes += added.memoryBytes();
+            bytes.addAndGet(added.memoryBytes());
             SstablePage at = hand;
             if (at == null) {
                 hand = added;
@@ -295,7 +312,7 @@ public final class PageCache {
                 previous.nextInChain = gone.nextInChain;
             }
             removeShortcut(gone);
-            bytes -= gone.memoryBytes();
+            bytes.addAndGet(-gone.memoryBytes());
             if (hand == gone) {
                 hand = gone.behind == gone ? null : gone.behind;
             }
@@ -311,8 +328,13 @@ public final class PageCache {
             return hash & (buckets.length() - 1);
         }
 
-        synchronized long bytes() {
-            return bytes;
+        boolean admits() {
+            // The count is hashed, or a loop over some pages could always meet the same one.
+            return capacity - bytes() >= FREE_BYTES_MIN || hash(0, candidates++) % MISSES_PER_ADMISSION == 0;
+        }
+
+        long bytes() {
+            return bytes.get();
         }
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An open SSTable, for point reads, cursors and verification. All methods except {@link #verify} read through the
- * file's map: a page is copied to the heap, verified, decompressed and cached, and never parsed in mapped memory. A
+ * file's map: a page is copied to the heap, verified and decompressed, and never parsed in mapped memory. A
  * page with a wrong checksum causes a {@link CorruptionException} at every access, and never a missing entry.
  *
  * <p>Threading: any thread, without locks; each cursor is for one thread. The owner must close it after the last reader
@@ -36,6 +36,9 @@ public final class Sstable implements Closeable {
 
     /** One key of this many is sampled, so that threads rarely write to shared memory. */
     private static final int KEYS_PER_SAMPLE = 32;
+
+    /** For the pages of point reads that the cache does not admit. */
+    private static final ThreadLocal<PageBuffer> BUFFERS = ThreadLocal.withInitial(PageBuffer::new);
 
     private final FileSystem fileSystem;
     private final Path path;
@@ -132,8 +135,36 @@ public final class Sstable implements Closeable {
         long sequence = clamp(maxSequence);
         SstablePage page = root;
         for (int height = metadata.height(); page instanceof IndexPage parent; height--) {
-            page = child(parent, height, parent.childFor(indexKey, indexKey.length, sequence), true);
+            int child = parent.childFor(indexKey, indexKey.length, sequence);
+            page = childIfAdmitted(parent, height, child);
+            if (page == null) {
+                return getUncached(parent.frameOf(child), height - 1, indexKey, sequence);
+            }
         }
+        return find(page, indexKey, sequence);
+    }
+
+    /** Goes on with a get from a page at a height above the data pages, without adding a page to the cache. */
+    private @Nullable IndexHit getUncached(FrameRef frame, int height, byte[] indexKey, long sequence)
+            throws IOException {
+        SstablePage page = readOnce(kind(height), frame, BUFFERS.get());
+        if (height > 0) {
+            SstablePageCursor separators = new SstablePageCursor(false);
+            separators.reset(page);
+            if (!separators.seek(indexKey, indexKey.length, sequence)) {
+                separators.last();
+            }
+            return getUncached(separators.child(), height - 1, indexKey, sequence);
+        }
+        IndexHit hit = find(page, indexKey, sequence);
+        if (hit == null) {
+            return null;
+        }
+        byte[] value = Arrays.copyOfRange(hit.array(), hit.offset(), hit.offset() + hit.length());
+        return new IndexHit(hit.sequence(), value, 0, value.length);
+    }
+
+    private @Nullable IndexHit find(SstablePage page, byte[] indexKey, long sequence) {
         SstablePageCursor cursor = new SstablePageCursor(false);
         cursor.reset(page);
         if (!cursor.seek(indexKey, indexKey.length, sequence) || !cursor.isExact()) {
@@ -158,7 +189,7 @@ public final class Sstable implements Closeable {
                 double pages = metadata.filterOffset() - HEADER_LENGTH;
                 return (parent.frameOf(child).offset() - HEADER_LENGTH) / pages;
             }
-            page = child(parent, height, child, true);
+            page = child(parent, height, child);
         }
         return 0; // the root is the only data page
     }
@@ -167,7 +198,7 @@ public final class Sstable implements Closeable {
         if (passes >= PASSES_BEFORE_SKIPPING) {
             return true;
         }
-        long hash = BloomFilter.hash(indexKey, 0, indexKey.length);
+        long hash = filterHash(indexKey);
         int block = BloomFilter.block(hash, metadata.filterBlocks());
         boolean passed = BloomFilter.mayContain(filterChunk(block), block, hash);
         if (hash % KEYS_PER_SAMPLE == 0) {
@@ -176,44 +207,49 @@ public final class Sstable implements Closeable {
         return passed;
     }
 
+    /** The hash of an index key in the filters of all files. */
+    public static long filterHash(byte[] indexKey) {
+        return BloomFilter.hash(indexKey, 0, indexKey.length);
+    }
+
     /**
      * Marks the keys that pass the Bloom filter. Each step is taken for all keys before the next one, so that their cache
      * misses overlap.
      *
-     * @param numbers which of the index keys to test
+     * @param hashes the {@link #filterHash} of each key
+     * @param numbers which of the keys to test
      */
-    public void markPossible(byte[][] indexKeys, int[] numbers, boolean[] possible) throws IOException {
+    public void markPossible(long[] hashes, int[] numbers, boolean[] possible) throws IOException {
         int blocks = metadata.filterBlocks();
-        long[] hashes = new long[numbers.length];
         int[] chunkNumbers = new int[numbers.length];
         for (int i = 0; i < numbers.length; i++) {
-            hashes[i] = BloomFilter.hash(indexKeys[numbers[i]], 0, indexKeys[numbers[i]].length);
-            chunkNumbers[i] = BloomFilter.block(hashes[i], blocks) / FILTER_BLOCKS_PER_CHUNK;
+            chunkNumbers[i] = BloomFilter.block(hashes[numbers[i]], blocks) / FILTER_BLOCKS_PER_CHUNK;
         }
         byte[][] chunks = cache.bytesOf(filter, chunkNumbers);
-        for (int i = 0; i < numbers.length; i++) {
-            if (chunks[i] == null) {
-                chunks[i] = filterChunk(BloomFilter.block(hashes[i], blocks));
-            }
-        }
         int[] firstBits = new int[numbers.length];
         for (int i = 0; i < numbers.length; i++) {
-            firstBits[i] = BloomFilter.firstBits(chunks[i], BloomFilter.block(hashes[i], blocks), hashes[i]);
+            long hash = hashes[numbers[i]];
+            firstBits[i] =
+                    chunks[i] == null ? 1 : BloomFilter.firstBits(chunks[i], BloomFilter.block(hash, blocks), hash);
         }
         for (int i = 0; i < numbers.length; i++) {
+            long hash = hashes[numbers[i]];
+            int block = BloomFilter.block(hash, blocks);
             if (firstBits[i] != 0
-                    && BloomFilter.mayContain(chunks[i], BloomFilter.block(hashes[i], blocks), hashes[i])) {
+                    && BloomFilter.mayContain(chunks[i] == null ? filterChunk(block) : chunks[i], block, hash)) {
                 possible[numbers[i]] = true;
             }
         }
     }
 
-    /** The chunk of the filter that has a block. */
+    /** The chunk of the filter that has a block. It is valid until this thread reads another page. */
     private byte[] filterChunk(int block) throws IOException {
         int chunk = block / FILTER_BLOCKS_PER_CHUNK;
         SstablePage page = cache.get(filter, chunk);
-        return (page != null ? page : cache.put(fetch(KIND_FILTER, metadata.filterChunk(chunk)), filter, chunk))
-                .bytes();
+        if (page == null) {
+            page = admit(KIND_FILTER, metadata.filterChunk(chunk), filter, chunk);
+        }
+        return page != null ? page.bytes() : load(KIND_FILTER, metadata.filterChunk(chunk), BUFFERS.get());
     }
 
     private void countPasses(int count) {
@@ -229,7 +265,7 @@ public final class Sstable implements Closeable {
 
     /**
      * Creates a cursor over all entries, with complete index keys. It is meant for merging and checking, so it does not
-     * add data pages to the page cache, where they would evict pages that are read more often.
+     * add pages to the page cache, where they would evict pages that are read more often.
      */
     public EntryCursor cursor() {
         return new SstableCursor(this, null);
@@ -273,23 +309,46 @@ public final class Sstable implements Closeable {
     }
 
     /**
-     * A child of an index page.
+     * A child of an index page. It is added to the cache.
      *
      * @param height height of the parent above the data pages
-     * @param keep whether to cache the child
      */
-    SstablePage child(IndexPage parent, int height, int child, boolean keep) throws IOException {
-        SstablePage cached = cache.get(parent.children, child);
-        if (cached != null) {
-            return cached;
-        }
-        SstablePage page = fetch(kind(height - 1), parent.frameOf(child));
-        return keep ? cache.put(page, parent.children, child) : page;
+    SstablePage child(IndexPage parent, int height, int child) throws IOException {
+        SstablePage cached = childIfAdmitted(parent, height, child);
+        return cached != null ? cached : cache.put(readChild(parent, height, child), parent.children, child);
     }
 
-    private SstablePage fetch(int kind, FrameRef frame) throws IOException {
-        SstablePage cached = cache.get(fileNumber(), frame.offset());
-        return cached != null ? cached : page(kind, frame, load(kind, frame));
+    /** As {@link #child}, but null if the cache neither has the page nor admits it. */
+    @Nullable
+    SstablePage childIfAdmitted(IndexPage parent, int height, int child) throws IOException {
+        SstablePage cached = cache.get(parent.children, child);
+        return cached != null ? cached : admit(kind(height - 1), parent.frameOf(child), parent.children, child);
+    }
+
+    /** As {@link #child}, without the cache. */
+    SstablePage readChild(IndexPage parent, int height, int child) throws IOException {
+        return read(kind(height - 1), parent.frameOf(child));
+    }
+
+    /** A page that has no shortcut, from the cache or added to it; null if the cache does not admit it. */
+    private @Nullable SstablePage admit(int kind, FrameRef frame, @Nullable SstablePage[] shortcuts, int shortcut)
+            throws IOException {
+        SstablePage page = cache.get(fileNumber(), frame.offset());
+        if (page == null && cache.admits(fileNumber(), frame.offset())) {
+            page = read(kind, frame);
+        }
+        return page == null ? null : cache.put(page, shortcuts, shortcut);
+    }
+
+    /** Reads a page of entries without the cache. In a buffer, it is valid until the next read into that buffer. */
+    SstablePage readOnce(int kind, FrameRef frame, @Nullable PageBuffer buffer) throws IOException {
+        byte[] raw = load(kind, frame, buffer);
+        return SstablePage.withoutSamples(
+                fileNumber(), frame.offset(), raw, buffer == null ? raw.length : buffer.rawLength());
+    }
+
+    private SstablePage read(int kind, FrameRef frame) throws IOException {
+        return page(kind, frame, load(kind, frame, null));
     }
 
     private SstablePage page(int kind, FrameRef frame, byte[] raw) {
@@ -306,10 +365,10 @@ public final class Sstable implements Closeable {
      * next return from its runtime to Java code, which may be far up in the caller. Until then there is only a wrong
      * checksum. So after a wrong checksum this method forces the error to be thrown here.
      */
-    private byte[] load(int kind, FrameRef frame) throws IOException {
+    private byte[] load(int kind, FrameRef frame, @Nullable PageBuffer buffer) throws IOException {
         try {
             try {
-                return frames.read(kind, frame);
+                return frames.read(kind, frame, buffer);
             } catch (CorruptionException e) {
                 enterRuntime();
                 throw e;

@@ -27,9 +27,13 @@ final class SstableCursor implements EntryCursor {
     private final SstablePageCursor leaf = new SstablePageCursor(true);
     private boolean valid;
 
+    /** Holds the data page of a cursor over the whole file. Null for a table, whose readers may keep a value. */
+    private final @Nullable PageBuffer buffer;
+
     SstableCursor(Sstable table, @Nullable TableName only) {
         this.table = table;
         this.only = only;
+        this.buffer = only == null ? new PageBuffer() : null;
         this.prefixLength = only == null ? 0 : only.indexPrefixLength();
         this.parents = new IndexPage[table.height()];
         this.children = new int[table.height()];
@@ -152,7 +156,8 @@ final class SstableCursor implements EntryCursor {
         if (children[level] == child) {
             return;
         }
-        SstablePage page = table.child(parents[level], level + 1, child, only != null || level > 0);
+        children[level] = -1; // A read that fails may have overwritten the buffer.
+        SstablePage page = level > 0 ? indexPage(level, child) : dataPage(child);
         children[level] = child;
         if (page instanceof IndexPage parent) {
             parents[level - 1] = parent;
@@ -160,6 +165,20 @@ final class SstableCursor implements EntryCursor {
         } else {
             leaf.reset(page);
         }
+    }
+
+    private SstablePage indexPage(int level, int child) throws IOException {
+        return only == null
+                ? table.readChild(parents[level], level + 1, child)
+                : table.child(parents[level], level + 1, child);
+    }
+
+    private SstablePage dataPage(int child) throws IOException {
+        SstablePage cached = only == null ? null : table.childIfAdmitted(parents[0], 1, child);
+        if (cached != null) {
+            return cached;
+        }
+        return table.readOnce(SstableFormat.KIND_DATA, parents[0].frameOf(child), buffer);
     }
 
     private void requireValid() {

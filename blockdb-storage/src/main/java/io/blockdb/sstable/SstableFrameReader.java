@@ -9,10 +9,10 @@ import static io.blockdb.sstable.SstableFormat.MAX_RAW_LENGTH;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.CorruptionException;
 import java.io.IOException;
-import java.util.Arrays;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads frames of one file: copies them to the heap, verifies the checksum and decompresses them. CRC32C and LZ4 are
@@ -39,12 +39,17 @@ final class SstableFrameReader {
 
     /** Returns the raw bytes of a frame, which must have this kind. */
     byte[] read(int kind, FrameRef frame) throws IOException {
+        return read(kind, frame, null);
+    }
+
+    /** As {@link #read(int, FrameRef)}. With a buffer, the raw bytes are at the beginning of an array of that buffer. */
+    byte[] read(int kind, FrameRef frame, @Nullable PageBuffer buffer) throws IOException {
         long offset = frame.offset();
         int length = frame.length();
         if (offset < HEADER_LENGTH || length < FRAME_HEAD_LENGTH || offset > end - length) {
             throw corrupt(frame, "frame is not between the header and " + end);
         }
-        byte[] bytes = new byte[length];
+        byte[] bytes = buffer == null ? new byte[length] : buffer.stored(length);
         source.read(offset, bytes, 0, length);
         int storedLength = length - FRAME_HEAD_LENGTH;
 
@@ -71,20 +76,28 @@ final class SstableFrameReader {
                             frame,
                             "raw length is " + rawLength + ", but " + storedLength + " bytes are stored uncompressed");
                 }
-                yield Arrays.copyOfRange(bytes, FRAME_HEAD_LENGTH, length);
+                byte[] raw = room(rawLength, buffer);
+                System.arraycopy(bytes, FRAME_HEAD_LENGTH, raw, 0, rawLength);
+                yield raw;
             }
-            case COMPRESSION_LZ4 -> decompress(frame, bytes, rawLength);
+            case COMPRESSION_LZ4 -> decompress(frame, bytes, rawLength, buffer);
             default -> throw corrupt(frame, "unknown compression " + compression);
         };
     }
 
-    private byte[] decompress(FrameRef frame, byte[] bytes, int rawLength) throws CorruptionException {
+    private static byte[] room(int rawLength, @Nullable PageBuffer buffer) {
+        return buffer == null ? new byte[rawLength] : buffer.raw(rawLength);
+    }
+
+    private byte[] decompress(FrameRef frame, byte[] bytes, int rawLength, @Nullable PageBuffer buffer)
+            throws CorruptionException {
         if (rawLength < 0 || rawLength > MAX_RAW_LENGTH) {
             throw corrupt(frame, "raw length " + rawLength + " is over the limit of " + MAX_RAW_LENGTH);
         }
-        byte[] raw = new byte[rawLength];
+        byte[] raw = room(rawLength, buffer);
         try {
-            int length = LZ4.decompress(bytes, FRAME_HEAD_LENGTH, bytes.length - FRAME_HEAD_LENGTH, raw, 0, rawLength);
+            int length =
+                    LZ4.decompress(bytes, FRAME_HEAD_LENGTH, frame.length() - FRAME_HEAD_LENGTH, raw, 0, rawLength);
             if (length != rawLength) {
                 throw corrupt(frame, "decompresses to " + length + " bytes, expected " + rawLength);
             }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * entries are separated by their values. So a search needs two or three cache lines instead of one for each visited
  * entry.
  *
- * <p>The samples are computed when the page is loaded, which takes about a tenth of the loading time, and are not
- * stored on disk. A page is also its own node in the lists of the {@link PageCache}, which saves an object on the way
+ * <p>The samples are computed when the page enters the cache, and are not stored on disk.
+ * A page is also its own node in the lists of the {@link PageCache}, which saves an object on the way
  * to an entry.
  *
  * <p>Threading: immutable, except for the links, which belong to the cache.
@@ -39,6 +39,9 @@ sealed class SstablePage permits IndexPage {
     final long fileNumber;
     final long offset;
     private final byte[] bytes;
+    /** The page is at the beginning of {@link #bytes}. Only a {@link PageBuffer} is longer. */
+    private final int length;
+
     private final int restartCount;
     /** Length of the common prefix of all keys, or 0 if there are no samples. */
     private final int prefixLength;
@@ -72,6 +75,7 @@ sealed class SstablePage permits IndexPage {
                 content.fileNumber,
                 content.offset,
                 content.bytes,
+                content.length,
                 content.restartCount,
                 content.prefixLength,
                 content.allSampled,
@@ -82,6 +86,7 @@ sealed class SstablePage permits IndexPage {
             long fileNumber,
             long offset,
             byte[] bytes,
+            int length,
             int restartCount,
             int prefixLength,
             boolean all,
@@ -89,6 +94,7 @@ sealed class SstablePage permits IndexPage {
         this.fileNumber = fileNumber;
         this.offset = offset;
         this.bytes = bytes;
+        this.length = length;
         this.restartCount = restartCount;
         this.prefixLength = prefixLength;
         this.allSampled = all;
@@ -97,8 +103,7 @@ sealed class SstablePage permits IndexPage {
 
     /** Creates a page with entries from the frame at an offset of a file. */
     static SstablePage ofEntries(long fileNumber, long offset, byte[] bytes) {
-        int restartCount = (int) INT.get(bytes, bytes.length - 4);
-        SstablePage bare = new SstablePage(fileNumber, offset, bytes, restartCount, 0, false, NO_SAMPLES);
+        SstablePage bare = withoutSamples(fileNumber, offset, bytes, bytes.length);
         if (bytes.length > LENGTH_WITH_SAMPLES_MAX) {
             return bare;
         }
@@ -122,12 +127,25 @@ sealed class SstablePage permits IndexPage {
             }
         }
         return new SstablePage(
-                fileNumber, offset, bytes, restartCount, prefixLength, all, Arrays.copyOf(samples, count));
+                fileNumber,
+                offset,
+                bytes,
+                bytes.length,
+                bare.restartCount,
+                prefixLength,
+                all,
+                Arrays.copyOf(samples, count));
+    }
+
+    /** As {@link #ofEntries}, for a page that is read only once. Samples would cost it more than they save. */
+    static SstablePage withoutSamples(long fileNumber, long offset, byte[] bytes, int length) {
+        return new SstablePage(
+                fileNumber, offset, bytes, length, (int) INT.get(bytes, length - 4), 0, false, NO_SAMPLES);
     }
 
     /** Creates a page with a filter chunk from the frame at an offset of a file. */
     static SstablePage ofFilter(long fileNumber, long offset, byte[] bytes) {
-        return new SstablePage(fileNumber, offset, bytes, 0, 0, false, NO_SAMPLES);
+        return new SstablePage(fileNumber, offset, bytes, bytes.length, 0, 0, false, NO_SAMPLES);
     }
 
     /**
@@ -150,6 +168,10 @@ sealed class SstablePage permits IndexPage {
 
     byte[] bytes() {
         return bytes;
+    }
+
+    int length() {
+        return length;
     }
 
     int restartCount() {

@@ -72,7 +72,7 @@ final class SstablePageCursor {
         page = newPage;
         bytes = newPage.bytes();
         restartCount = newPage.restartCount();
-        entriesEnd = bytes.length - 4 - 4 * restartCount;
+        entriesEnd = newPage.length() - 4 - 4 * restartCount;
         entryAt = -1;
     }
 

@@ -4,9 +4,11 @@ import io.blockdb.base.TableName;
 import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.sstable.SharedSstable;
+import io.blockdb.sstable.Sstable;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.function.Function;
+import java.util.Collections;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,7 @@ public final class AbsentKeyFilter {
 
     private final LsmIndex index;
     private final byte[][] indexKeys;
+    private final long[] hashes;
     private final boolean[] possible;
 
     private AbsentKeyFilter(LsmIndex index, TableName table, byte[][] keys) {
@@ -28,6 +31,7 @@ public final class AbsentKeyFilter {
         this.indexKeys = new byte[keys.length][];
         this.possible = new boolean[keys.length];
         Arrays.setAll(indexKeys, i -> table.indexKey(keys[i]));
+        this.hashes = new long[keys.length];
     }
 
     /** For each key, whether the index may have an entry. False is certain. */
@@ -48,22 +52,28 @@ public final class AbsentKeyFilter {
     }
 
     private void probeFiles(IndexVersion version) {
-        for (SstableInfo file : version.level(0)) {
-            probeRun(key -> file.covers(key) ? file : null);
+        if (version.totalBytes() == 0 || indexKeys.length == 0) {
+            return;
+        }
+        Arrays.setAll(hashes, i -> Sstable.filterHash(indexKeys[i]));
+        byte[] smallest = Collections.min(Arrays.asList(indexKeys), Arrays::compareUnsigned);
+        byte[] largest = Collections.max(Arrays.asList(indexKeys), Arrays::compareUnsigned);
+        int[] all = IntStream.range(0, indexKeys.length).toArray();
+        for (SstableInfo file : version.overlapping(0, smallest, largest)) {
+            probe(file, all);
         }
         for (int level = 1; level < IndexVersion.LEVELS; level++) {
-            int sorted = level;
             if (!version.level(level).isEmpty()) {
-                probeRun(key -> version.fileFor(sorted, key));
+                probeLevel(version, level);
             }
         }
     }
 
     /** Asks files of which at most one can have a key. */
-    private void probeRun(Function<byte[], @Nullable SstableInfo> fileOf) {
+    private void probeLevel(IndexVersion version, int level) {
         @Nullable SstableInfo[] files = new SstableInfo[indexKeys.length];
         for (int i = 0; i < files.length; i++) {
-            files[i] = possible[i] ? null : fileOf.apply(indexKeys[i]);
+            files[i] = possible[i] ? null : version.fileFor(level, indexKeys[i]);
         }
         int[] numbers = new int[files.length];
         for (int first = 0; first < files.length; first++) {
@@ -84,7 +94,7 @@ public final class AbsentKeyFilter {
 
     private void probe(SstableInfo file, int[] numbers) {
         try (SharedSstable shared = index.acquire(file)) {
-            shared.table().markPossible(indexKeys, numbers, possible);
+            shared.table().markPossible(hashes, numbers, possible);
         } catch (IOException e) {
             // The caller now looks each of these keys up, and that reports the damage.
             Arrays.stream(numbers).forEach(number -> possible[number] = true);

@@ -16,14 +16,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /**
  * Runs compactions that are not trivial moves: merges the inputs, and writes and syncs the outputs and their names. The
  * caller must update the manifest. Until then the outputs are not used.
  *
- * <p>An output ends when it has about the full size, or overlaps too many bytes of the grandparents, but only if the
- * next entry has another key.
+ * <p>{@link OutputSplitter} ends the outputs, but never between two entries of one key.
  *
  * <p>Threading: one thread at a time, except that other threads may change the result of {@code cancelled}.
  */
@@ -34,13 +34,19 @@ public final class CompactionJob {
     private final FileSystem fileSystem;
     private final Path dataDirectory;
     private final CompactionOptions options;
-    private final SstableOptions sstableOptions;
+    private final IntFunction<SstableOptions> sstableOptions;
     private final LongSupplier fileNumbers;
     private final BooleanSupplier cancelled;
+
+    /** The entries of the current or last compaction, and how many of them are written. */
+    private long inputEntries = 1;
+
+    private long writtenEntries;
 
     /**
      * Creates an instance for several compactions.
      *
+     * @param sstableOptions returns the options for the files of a level
      * @param fileNumbers returns unique numbers for new files
      * @param cancelled whether to stop
      */
@@ -48,7 +54,7 @@ public final class CompactionJob {
             FileSystem fileSystem,
             Path dataDirectory,
             CompactionOptions options,
-            SstableOptions sstableOptions,
+            IntFunction<SstableOptions> sstableOptions,
             LongSupplier fileNumbers,
             BooleanSupplier cancelled) {
         this.fileSystem = fileSystem;
@@ -81,6 +87,8 @@ public final class CompactionJob {
      * @throws IllegalStateException if the number of entries differs from the manifest
      */
     public List<SstableInfo> run(Compaction compaction, List<EntryCursor> cursors) throws IOException {
+        inputEntries = Outputs.entries(compaction.inputs());
+        writtenEntries = 0;
         Outputs outputs = new Outputs(compaction);
         try (MergingCursor merged = new MergingCursor(cursors)) {
             return outputs.write(merged);
@@ -90,18 +98,23 @@ public final class CompactionJob {
         }
     }
 
+    /** The finished part of the current compaction, from 0 to 1. {@code cancelled} may ask for it. */
+    public double progress() {
+        return (double) writtenEntries / inputEntries;
+    }
+
     /** The outputs of one compaction. */
     private final class Outputs {
         private final Compaction compaction;
         private final List<SstableInfo> finished = new ArrayList<>();
-        private final GrandparentOverlapTracker meter;
+        private final OutputSplitter splitter;
 
         private byte[] lastKey = new byte[64];
         private int lastKeyLength;
 
         Outputs(Compaction compaction) {
             this.compaction = compaction;
-            this.meter = new GrandparentOverlapTracker(compaction.grandparents());
+            this.splitter = new OutputSplitter(options, compaction.grandparents());
         }
 
         List<SstableInfo> write(EntryCursor merged) throws IOException {
@@ -109,11 +122,10 @@ public final class CompactionJob {
             while (more) {
                 more = writeOne(merged);
             }
-            long expected = entries(compaction.inputs());
             long found = entries(finished);
-            if (expected != found) {
+            if (inputEntries != found) {
                 throw new IllegalStateException(
-                        "a compaction of " + expected + " entries read " + found + ": " + compaction);
+                        "a compaction of " + inputEntries + " entries read " + found + ": " + compaction);
             }
             Path directory = SstableFormat.path(dataDirectory, 1).getParent();
             fileSystem.syncDirectory(Objects.requireNonNull(directory));
@@ -123,9 +135,11 @@ public final class CompactionJob {
         /** Writes one file, starting with the current entry of the cursor. Returns whether there are more entries. */
         private boolean writeOne(EntryCursor merged) throws IOException {
             long number = fileNumbers.getAsLong();
-            meter.beginFile();
-            try (SstableWriter writer =
-                    new SstableWriter(fileSystem, SstableFormat.path(dataDirectory, number), number, sstableOptions)) {
+            try (SstableWriter writer = new SstableWriter(
+                    fileSystem,
+                    SstableFormat.path(dataDirectory, number),
+                    number,
+                    sstableOptions.apply(compaction.outputLevel()))) {
                 boolean more = true;
                 for (long count = 0; more && !isComplete(writer, merged, count); count++) {
                     if (count % ENTRIES_PER_LOOK == 0 && cancelled.getAsBoolean()) {
@@ -139,6 +153,7 @@ public final class CompactionJob {
                             merged.valueArray(),
                             merged.valueOffset(),
                             merged.valueLength());
+                    writtenEntries++;
                     more = merged.next();
                 }
                 finished.add(info(writer.finish(), compaction.outputLevel()));
@@ -159,9 +174,7 @@ public final class CompactionJob {
             }
             System.arraycopy(key, offset, lastKey, 0, length);
             lastKeyLength = length;
-            long met = meter.moveTo(lastKey, length);
-            return count > 0
-                    && (writer.fileSizeEstimate() >= options.sstableSize() || met > options.grandparentBytesMax());
+            return splitter.splitsBefore(lastKey, length, count == 0 ? 0 : writer.fileSizeEstimate());
         }
 
         void delete(Throwable cause) {

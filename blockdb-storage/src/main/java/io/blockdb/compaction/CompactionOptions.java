@@ -37,6 +37,16 @@ public record CompactionOptions(int level0Threshold, long sstableSize) {
         }
     }
 
+    /** With this many files, level 0 goes before deeper work, and writers begin to be slowed. */
+    int level0Urgent() {
+        return 4 * level0Threshold;
+    }
+
+    /** Writers stop when level 0 has this many files, because a read must search all of them. */
+    public int level0Max() {
+        return 3 * level0Urgent();
+    }
+
     /** Target size of a level from 1 on, in bytes. */
     long levelBytesMax(int level) {
         long bytes = saturated(sstableSize, LEVEL_1_SSTABLES);

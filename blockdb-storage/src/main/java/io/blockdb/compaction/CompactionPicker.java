@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses what to compact next. It uses levelled compaction: level 0 has a maximum number of files, the others have a
- * maximum size, which grows tenfold from level to level. The level that exceeds its limit most is compacted first.
+ * maximum size. The deeper level that exceeds its limit most is compacted first. Level 0 gathers files meanwhile, because
+ * each of its compactions rewrites level 1. Once it has so many that writers are slowed, it goes before the deeper work.
  *
  * <p>Rules for every choice:
  *
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *       data inserted in key order is written only once. Small files are merged instead, because otherwise their number
  *       would keep growing.
  *   <li>A compaction reads at most 25 full files, unless a single file and its overlap have more. To keep the overlap
- *       small, an output is ended when it overlaps 10 full files of the level below it ({@link CompactionJob}), and a
+ *       small, an output is ended when it overlaps 10 full files of the level below it ({@link OutputSplitter}), and a
  *       file with a larger overlap is not moved without being rewritten.
  *   <li>From level 1 on, the file with the smallest overlap relative to its size is chosen, together with other files
  *       in the same key range.
@@ -41,6 +42,9 @@ public final class CompactionPicker {
     /** A compaction also costs several syncs, however small it is. */
     private static final int READS_MIN = 100_000;
 
+    /** A level with this many times its maximum size goes first in any case. Otherwise it could wait for ever. */
+    private static final int FILL_MAX = 8;
+
     private final CompactionOptions options;
 
     /** Creates a picker with these options. */
@@ -50,24 +54,22 @@ public final class CompactionPicker {
 
     /** The next compaction, or null if no level exceeds its limit. */
     public @Nullable Compaction pick(IndexVersion version) {
-        int chosen = -1;
-        double highest = 0;
-        for (int level = 0; level < LAST_LEVEL; level++) {
-            double score = score(version, level);
-            if (isOver(version, level) && score > highest) {
-                chosen = level;
-                highest = score;
+        int fullest = 1;
+        for (int level = 2; level < LAST_LEVEL; level++) {
+            if (fill(version, level) > fill(version, fullest)) {
+                fullest = level;
             }
         }
-        if (chosen < 0) {
+        boolean urgent = version.level(0).size() >= options.level0Urgent() && fill(version, fullest) < FILL_MAX;
+        if (isOver(version, fullest) && !urgent) {
+            return pickSorted(version, fullest);
+        }
+        if (!isOver(version, 0)) {
             return null;
         }
-        if (chosen > 0) {
-            return pickSorted(version, chosen);
-        }
         Compaction compaction = pickLevel0(version);
-        boolean tooLarge = !compaction.isTrivialMove() && compaction.inputBytes() > options.inputBytesMax();
-        // Level 1 is too large to be merged at once, so it must be compacted first.
+        // With a large level 1, only a few files of level 0 would fit into the compaction that rewrites it.
+        boolean tooLarge = Compaction.bytes(compaction.lower()) > options.inputBytesMax() / 3 * 2;
         return tooLarge && isOver(version, 1) ? pickSorted(version, 1) : compaction;
     }
 
@@ -97,10 +99,9 @@ public final class CompactionPicker {
                 : version.totalBytes(level) > options.levelBytesMax(level);
     }
 
-    private double score(IndexVersion version, int level) {
-        return level == 0
-                ? (double) version.level(0).size() / options.level0Threshold()
-                : (double) version.totalBytes(level) / options.levelBytesMax(level);
+    /** The size of a level from 1 on, as a multiple of its maximum. */
+    private double fill(IndexVersion version, int level) {
+        return (double) version.totalBytes(level) / options.levelBytesMax(level);
     }
 
     // ---- Level 0

@@ -14,6 +14,12 @@ public record SstableOptions(int pageSize, int restartInterval, int filterBitsPe
     /** Pages of 4 KiB, a restart every 16 entries, 12 filter bits for each key, compressed. */
     public static final SstableOptions DEFAULT = new SstableOptions(4096, 16, 12, true);
 
+    /** For level 0. A read asks the filters of all its files, so each lets only about 0.1 % of the absent keys pass. */
+    private static final SstableOptions FLUSHED = new SstableOptions(4096, 16, 16, true);
+
+    /** For the levels from 2 on, which are much larger than the cache. Longer pages compress better, and need fewer index pages. */
+    private static final SstableOptions DEEP = new SstableOptions(8192, 16, 12, true);
+
     /**
      * Checks the ranges.
      *
@@ -23,6 +29,11 @@ public record SstableOptions(int pageSize, int restartInterval, int filterBitsPe
         requireRange("page size", pageSize, 64, 1 << 20);
         requireRange("restart interval", restartInterval, 1, 1024);
         requireRange("filter bits per key", filterBitsPerKey, 4, 32);
+    }
+
+    /** The options for a new file in a level of the index of keys. */
+    public static SstableOptions ofLevel(int level) {
+        return level == 0 ? FLUSHED : level == 1 ? DEFAULT : DEEP;
     }
 
     private static void requireRange(String what, int value, int least, int most) {

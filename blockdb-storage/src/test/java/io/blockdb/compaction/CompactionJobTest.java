@@ -162,8 +162,8 @@ final class CompactionJobTest {
     void refusesCursorsThatBringFewerEntries() throws IOException {
         Compaction compaction = compaction(Seed.random(), 3, 100);
         List<String> before = files.list(INDEX);
-        CompactionJob run =
-                new CompactionJob(files, DATABASE, OPTIONS, SMALL_PAGES, nextNumber::getAndIncrement, () -> false);
+        CompactionJob run = new CompactionJob(
+                files, DATABASE, OPTIONS, level -> SMALL_PAGES, nextNumber::getAndIncrement, () -> false);
         List<EntryCursor> cursors = cursors(compaction.inputs()).subList(0, 2);
         assertThrows(IllegalStateException.class, () -> run.run(compaction, cursors));
         assertEquals(before, files.list(INDEX));
@@ -209,8 +209,8 @@ final class CompactionJobTest {
     }
 
     private List<SstableInfo> run(Compaction compaction, BooleanSupplier cancelled) throws IOException {
-        CompactionJob run =
-                new CompactionJob(files, DATABASE, OPTIONS, SMALL_PAGES, nextNumber::getAndIncrement, cancelled);
+        CompactionJob run = new CompactionJob(
+                files, DATABASE, OPTIONS, level -> SMALL_PAGES, nextNumber::getAndIncrement, cancelled);
         return run.run(compaction, cursors(compaction.inputs()));
     }
 

@@ -212,6 +212,38 @@ final class CompactionPickerTest {
         }
     }
 
+    @Test
+    void level0GathersFilesUntilItIsUrgentAndThenGoesFirst() {
+        IndexSimulation index = new IndexSimulation(OPTIONS);
+        index.put(2, IntStream.range(0, 6 * 800).boxed().toList());
+        for (int files = 1; files <= OPTIONS.level0Urgent(); files++) {
+            index.flush(keys(0, 1000));
+            assertEquals(files < OPTIONS.level0Urgent() ? 2 : 0, next(index).level(), files + " files");
+        }
+        index.put(2, IntStream.range(6 * 800, 8 * 800).boxed().toList());
+        assertEquals(2, next(index).level(), "no level waits for ever");
+    }
+
+    @Test
+    void endsOutputsWhereGrandparentsEnd() {
+        IndexSimulation index = new IndexSimulation(OPTIONS);
+        index.put(1, List.of(0, 799));
+        for (int i = 0; i < 8; i++) {
+            index.put(2, keys(100 * i, 100 * i + 99));
+        }
+        for (int i = 0; i < OPTIONS.level0Threshold(); i++) {
+            index.flush(keys(10 * i, 760 + 10 * i));
+        }
+        index.apply(next(index));
+        IndexVersion version = index.version();
+        assertEquals(8, version.level(1).size());
+        version.level(1)
+                .forEach(file -> assertEquals(
+                        1,
+                        version.overlapping(2, file.smallestKey(), file.largestKey())
+                                .size()));
+    }
+
     private static List<Integer> keys(int from, int to) {
         return IntStream.rangeClosed(0, 19)
                 .map(i -> from + (to - from) * i / 19)

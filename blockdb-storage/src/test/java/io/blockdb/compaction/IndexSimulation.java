@@ -117,20 +117,15 @@ final class IndexSimulation {
     /** Splits the output like {@link CompactionJob}. */
     private List<SstableInfo> outputs(Compaction compaction, List<Entry> merged) {
         List<SstableInfo> outputs = new ArrayList<>();
-        GrandparentOverlapTracker meter = new GrandparentOverlapTracker(compaction.grandparents());
+        OutputSplitter splitter = new OutputSplitter(options, compaction.grandparents());
         long number = version.nextFileNumber();
         int from = 0;
         for (int i = 0; i < merged.size(); i++) {
             byte[] key = key(merged.get(i).key());
-            long met = meter.moveTo(key, key.length);
-            boolean newKey =
-                    i > from && merged.get(i).key() != merged.get(i - 1).key();
-            boolean full = (long) (i - from) * ENTRY_BYTES >= options.sstableSize();
-            if (newKey && (full || met > options.grandparentBytesMax())) {
+            boolean newKey = i == 0 || merged.get(i).key() != merged.get(i - 1).key();
+            if (newKey && splitter.splitsBefore(key, key.length, (long) (i - from) * ENTRY_BYTES)) {
                 outputs.add(file(number++, compaction.outputLevel(), new ArrayList<>(merged.subList(from, i))));
                 from = i;
-                meter.beginFile();
-                meter.moveTo(key, key.length);
             }
         }
         outputs.add(file(number, compaction.outputLevel(), new ArrayList<>(merged.subList(from, merged.size()))));

@@ -55,7 +55,8 @@ final class FieldSstableWriter {
         this.diskReserve = options.diskReserve();
         this.fileNumbers = fileNumbers;
         this.erased = erased;
-        this.job = new CompactionJob(fileSystem, root, compaction, SstableOptions.DEFAULT, fileNumbers, stopping);
+        this.job =
+                new CompactionJob(fileSystem, root, compaction, level -> SstableOptions.DEFAULT, fileNumbers, stopping);
     }
 
     /** Writes sorted entries to a new file of level 0, without those that were erased. */

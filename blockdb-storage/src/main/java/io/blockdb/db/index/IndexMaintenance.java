@@ -6,6 +6,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.compaction.Compaction;
+import io.blockdb.compaction.CompactionBacklog;
 import io.blockdb.compaction.CompactionJob;
 import io.blockdb.compaction.CompactionOptions;
 import io.blockdb.compaction.CompactionPicker;
@@ -104,6 +105,9 @@ public final class IndexMaintenance {
     /** Used by the maintenance thread; before {@link #start}, by the opener. */
     private IndexVersion version;
 
+    /** The compaction that is merging, or null. Used by the maintenance thread. */
+    private @Nullable Compaction running;
+
     /** Greater than every file number used so far, including those of failed attempts. */
     private long nextFileNumber;
 
@@ -131,14 +135,13 @@ public final class IndexMaintenance {
         this.diskReserve = options.diskReserve();
         this.timings = options.timings();
         this.eraser = new ErasureExecutor(ledger, index.erasures(), this::pauseErasing);
-        CompactionOptions compactionOptions =
-                new CompactionOptions(options.compactionThreshold(), options.sstableSize());
+        CompactionOptions compactionOptions = index.compactionOptions();
         this.picker = new CompactionPicker(compactionOptions);
         this.run = new CompactionJob(
                 fileSystem,
                 root,
                 compactionOptions,
-                SstableOptions.DEFAULT,
+                SstableOptions::ofLevel,
                 this::newFileNumber,
                 this::pauseCompaction);
         this.shared = shared;
@@ -374,7 +377,7 @@ public final class IndexMaintenance {
                 opened.add(shared);
                 cursors.add(shared.table().cursor());
             }
-            List<SstableInfo> outputs = run.run(compaction, cursors);
+            List<SstableInfo> outputs = merge(compaction, cursors);
             commit(compaction.applyTo(version, outputs), null);
             compactions.incrementAndGet();
             timings.record(Timings.Stage.COMPACTION, begin);
@@ -389,8 +392,22 @@ public final class IndexMaintenance {
         }
     }
 
+    private List<SstableInfo> merge(Compaction compaction, List<EntryCursor> cursors) throws IOException {
+        running = compaction;
+        try {
+            return run.run(compaction, cursors);
+        } finally {
+            running = null;
+        }
+    }
+
+    private void reportBacklog() {
+        index.setCompactionBacklog(CompactionBacklog.of(index.compactionOptions(), version, running, run.progress()));
+    }
+
     /** Called between the entries of a compaction. Flushes waiting memtables first, so that writers need not wait. */
     private boolean pauseCompaction() {
+        reportBacklog();
         flushMeanwhile();
         while (erasing.attempt()) {
             // A compaction may take long, and values should be erased soon.
@@ -525,7 +542,7 @@ public final class IndexMaintenance {
     private SstableSummary write(IndexState.FrozenMemtable frozen, long number, ExpiryIndex expiries)
             throws IOException {
         try (SstableWriter writer =
-                new SstableWriter(fileSystem, SstableFormat.path(root, number), number, SstableOptions.DEFAULT)) {
+                new SstableWriter(fileSystem, SstableFormat.path(root, number), number, SstableOptions.ofLevel(0))) {
             for (TableName table : frozen.memtable().tables()) {
                 try (EntryCursor cursor = frozen.memtable().cursor(table)) {
                     for (boolean there = cursor.first(); there; there = cursor.next()) {
@@ -557,6 +574,7 @@ public final class IndexMaintenance {
         Manifest.write(fileSystem, directory, next);
         version = next;
         index.install(version, flushed);
+        reportBacklog();
         doubtful.removeAll(added);
         doubtful.forEach(index.sstables()::deleteFile);
         doubtful.clear();

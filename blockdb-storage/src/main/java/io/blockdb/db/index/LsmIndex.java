@@ -9,6 +9,8 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.MergingCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.compaction.CompactionBacklog;
+import io.blockdb.compaction.CompactionOptions;
 import io.blockdb.db.IndexBehindException;
 import io.blockdb.db.Options;
 import io.blockdb.db.erasure.overwrite.ErasureQueue;
@@ -53,6 +55,7 @@ public final class LsmIndex implements AutoCloseable {
     public static final int READ_ONLY_MEMTABLES_MAX = 8;
 
     private final Options options;
+    private final CompactionOptions compactionOptions;
     private final SstableCache cache;
     private final SstableRefCounts sstables;
 
@@ -74,6 +77,8 @@ public final class LsmIndex implements AutoCloseable {
 
     /** Whether compactions fail or have too little disk space. */
     private volatile boolean compactionBlocked;
+
+    private volatile double compactionBacklog;
 
     private final WriteStallController room = new WriteStallController(monitor, this::hasRoom, this::wake);
     private final Lock commitLock = new ReentrantLock();
@@ -102,6 +107,7 @@ public final class LsmIndex implements AutoCloseable {
             LongConsumer deleteFile) {
         this.tableSpans = tableSpans;
         this.options = options;
+        this.compactionOptions = new CompactionOptions(options.compactionThreshold(), options.sstableSize());
         this.memory = memory == null ? null : memory.use();
         this.fields = memory != null
                 ? memory.fields()
@@ -255,9 +261,13 @@ public final class LsmIndex implements AutoCloseable {
             return 0;
         }
         IndexState now = state;
-        double active = (double) now.active().memoryBytes() / options.memtableSizeLimit();
-        double memtables = now.frozen().isEmpty() ? 0 : (now.frozen().size() + active) / options.memtablesMax();
-        double files = compactionBlocked ? 0 : (now.tables().version().level(0).size() + active) / levelZeroMax();
+        double unflushed = now.frozen().size() + (double) now.active().memoryBytes() / options.memtableSizeLimit();
+        double memtables = now.frozen().isEmpty()
+                ? 0
+                : Math.max(unflushed / options.memtablesMax(), memory == null ? 0 : memory.fill());
+        double files = compactionBlocked
+                ? 0
+                : compactionBacklog + Math.min(1, unflushed) * CompactionBacklog.perFile(compactionOptions);
         return Math.max(0, Math.min(1, 2 * Math.max(memtables, files) - 1));
     }
 
@@ -268,7 +278,8 @@ public final class LsmIndex implements AutoCloseable {
                 || options.readOnly()
                 || (now.frozen().size() < options.memtablesMax()
                         && (memory == null || now.frozen().isEmpty() || !memory.isExceeded())
-                        && (compactionBlocked || now.tables().version().level(0).size() < levelZeroMax()));
+                        && (compactionBlocked
+                                || now.tables().version().level(0).size() < compactionOptions.level0Max()));
     }
 
     /** Bytes of memory that must be flushed eventually. This is about the most disk space that flushing will take. */
@@ -289,9 +300,13 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    /** Writers wait when level 0 has this many SSTables, because a read must search all of them. */
-    private int levelZeroMax() {
-        return 4 * options.compactionThreshold() + 4;
+    /** Sets the {@link CompactionBacklog}. */
+    void setCompactionBacklog(double backlog) {
+        compactionBacklog = backlog;
+    }
+
+    CompactionOptions compactionOptions() {
+        return compactionOptions;
     }
 
     /**

@@ -55,6 +55,11 @@ public final class MemtableMemory {
             return used.get() + fields.used() > bytesMax;
         }
 
+        /** The part of the limit that the databases use together. */
+        double fill() {
+            return (double) (used.get() + fields.used()) / bytesMax;
+        }
+
         /** Ends the count. */
         synchronized void end() {
             if (!ended) {

@@ -2,12 +2,15 @@ package io.blockdb.bench;
 
 import io.blockdb.bench.engine.EnginePart;
 import io.blockdb.bench.engine.Filler;
+import io.blockdb.bench.engine.LongEnginePart;
+import io.blockdb.bench.engine.LongWorker;
 import io.blockdb.bench.engine.Worker;
 import io.blockdb.bench.find.FindWorker;
 import io.blockdb.bench.proofs.ProofsPart;
 import io.blockdb.bench.report.Report;
 import io.blockdb.bench.run.Child;
 import io.blockdb.bench.servers.ClusterPart;
+import io.blockdb.bench.servers.LongClusterPart;
 import io.blockdb.bench.servers.ServerPart;
 import io.blockdb.bench.servers.VerifiedPart;
 import io.blockdb.bench.watch.WatchWorker;
@@ -27,7 +30,10 @@ import picocli.CommandLine.Command;
             ClusterPart.class,
             ProofsPart.class,
             VerifiedPart.class,
+            LongEnginePart.class,
+            LongClusterPart.class,
             Report.class,
+            LongWorker.class,
             Worker.class,
             Filler.class,
             WatchWorker.class,

@@ -10,11 +10,14 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** BlockDB with its public API. Puts go to a versioned table, or to {@code default}, which is write-once. */
-final class BlockDbEngine implements Engine {
+final class BlockDbEngine implements RangeEngine {
     private static final TableName VERSIONED = TableName.of("bench");
     private static final long POLL_NANOS = 10_000_000;
     /** Number of polls without a flush or compaction after which the database counts as idle. */
@@ -26,14 +29,21 @@ final class BlockDbEngine implements Engine {
     private BlockDb db;
 
     BlockDbEngine(Path directory, EngineSettings settings) throws Exception {
+        this(
+                directory,
+                Options.defaults()
+                        .withWalSyncIntervalMillis(settings.synced() ? 0 : settings.syncMillis())
+                        .withMemtableSizeLimit(settings.memtableBytes())
+                        .withPageCacheSize(settings.cacheBytes()),
+                settings.writeOnce());
+    }
+
+    BlockDbEngine(Path directory, Options options, boolean writeOnce) throws Exception {
         this.directory = directory;
-        this.options = Options.defaults()
-                .withWalSyncIntervalMillis(settings.synced() ? 0 : settings.syncMillis())
-                .withMemtableSizeLimit(settings.memtableBytes())
-                .withPageCacheSize(settings.cacheBytes());
-        this.table = settings.writeOnce() ? TableName.DEFAULT : VERSIONED;
+        this.options = options;
+        this.table = writeOnce ? TableName.DEFAULT : VERSIONED;
         this.db = BlockDb.open(directory, options);
-        if (!settings.writeOnce()) {
+        if (!writeOnce) {
             db.createTable(table, TablePolicy.VERSIONED, false);
         }
     }
@@ -64,6 +74,17 @@ final class BlockDbEngine implements Engine {
             for (boolean there = cursor.seek(key); there; there = found <= next && cursor.next()) {
                 Sink.take(cursor.key(), cursor.value());
                 found++;
+            }
+        }
+        return found;
+    }
+
+    @Override
+    public List<Map.Entry<byte[], byte[]>> range(byte[] from, int count) throws Exception {
+        List<Map.Entry<byte[], byte[]>> found = new ArrayList<>(count);
+        try (Cursor cursor = db.cursor(table, KeyRange.all())) {
+            for (boolean there = cursor.seek(from); there; there = found.size() < count && cursor.next()) {
+                found.add(Map.entry(cursor.key(), cursor.value()));
             }
         }
         return found;

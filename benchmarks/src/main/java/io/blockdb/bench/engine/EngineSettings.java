@@ -7,7 +7,7 @@ package io.blockdb.bench.engine;
  *     supports that
  * @param writeOnce only for BlockDB: whether keys go to a write-once table, which looks up the key before a write
  * @param ascending only for LMDB: whether each key is larger than all before, so that it can be appended
- * @param valueSize size of the values, in bytes
+ * @param valueSize size of the longest value, in bytes
  * @param memtableBytes size of a memtable, if there is one
  * @param cacheBytes size of the read cache, if the database has one
  * @param syncMillis only for BlockDB: interval of background syncs for puts that are not synced

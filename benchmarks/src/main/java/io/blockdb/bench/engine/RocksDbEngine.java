@@ -3,7 +3,11 @@ package io.blockdb.bench.engine;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractNativeReference;
@@ -25,7 +29,7 @@ import org.rocksdb.WriteOptions;
  * RocksDB with its Java binding, with the write-ahead log on. It uses the calls that measured fastest: those that fill
  * the caller's arrays, direct buffers for batches, and one iterator that is refreshed for each seek.
  */
-final class RocksDbEngine implements Engine {
+final class RocksDbEngine implements RangeEngine {
     private static final long POLL_NANOS = 10_000_000;
     private static final String[] BUSY = {
         "rocksdb.mem-table-flush-pending",
@@ -46,11 +50,11 @@ final class RocksDbEngine implements Engine {
     private final RocksDB db;
 
     private final WriteBatch batch;
-    private final ByteBuffer batchKey = ByteBuffer.allocateDirect(Dataset.KEY_SIZE);
+    private final ByteBuffer batchKey = ByteBuffer.allocateDirect(Math.max(Dataset.KEY_SIZE, AuditRecords.KEY_BYTES));
     private final ByteBuffer batchValue;
     private final int valueSize;
 
-    /** Each thread's array for the next value. A get of an absent key does not use it up. */
+    /** Each thread's array for the next value. A get of an absent key or a shorter value does not use it up. */
     private final ThreadLocal<byte[]> spare;
 
     private @Nullable RocksIterator seeking;
@@ -98,21 +102,42 @@ final class RocksDbEngine implements Engine {
     @Override
     public byte @Nullable [] get(byte[] key) throws RocksDBException {
         byte[] value = spare.get();
-        if (db.get(reading, key, value) == RocksDB.NOT_FOUND) {
-            return null;
+        int length = db.get(reading, key, value);
+        if (length != valueSize) {
+            return length == RocksDB.NOT_FOUND ? null : Arrays.copyOf(value, length);
         }
         spare.set(new byte[valueSize]);
         return value;
     }
 
-    @Override
-    public int seek(byte[] key, int next) throws RocksDBException {
+    private RocksIterator refreshed() throws RocksDBException {
         RocksIterator entries = seeking;
         if (entries == null) {
             entries = db.newIterator(reading);
             seeking = entries;
         }
         entries.refresh();
+        return entries;
+    }
+
+    @Override
+    public List<Map.Entry<byte[], byte[]>> range(byte[] from, int count) throws RocksDBException {
+        RocksIterator entries = refreshed();
+        List<Map.Entry<byte[], byte[]>> found = new ArrayList<>(count);
+        byte[] buffer = spare.get();
+        for (entries.seek(from); entries.isValid(); entries.next()) {
+            byte[] key = Arrays.copyOf(buffer, entries.key(buffer));
+            found.add(Map.entry(key, Arrays.copyOf(buffer, entries.value(buffer))));
+            if (found.size() == count) {
+                break;
+            }
+        }
+        return found;
+    }
+
+    @Override
+    public int seek(byte[] key, int next) throws RocksDBException {
+        RocksIterator entries = refreshed();
         int found = 0;
         for (entries.seek(key); entries.isValid(); entries.next()) {
             take(entries);

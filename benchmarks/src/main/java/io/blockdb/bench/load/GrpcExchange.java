@@ -127,7 +127,8 @@ final class GrpcExchange implements Exchange {
         }
     }
 
-    private static RequestTemplate put() {
+    /** The fields of a put to etcd. */
+    static RequestTemplate put() {
         return new RequestTemplate()
                 .bytes(0x0a, Entries.KEY_BYTES)
                 .key()

@@ -1,6 +1,7 @@
 package io.blockdb.bench.load;
 
 import io.grpc.CallOptions;
+import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -60,8 +61,11 @@ public final class StreamLoad extends ClientCall.Listener<byte[]> {
     }
 
     static ManagedChannel channel(InetSocketAddress server) {
-        return Grpc.newChannelBuilderForAddress(
-                        server.getAddress().getHostAddress(), server.getPort(), InsecureChannelCredentials.create())
+        return channel(server, InsecureChannelCredentials.create());
+    }
+
+    static ManagedChannel channel(InetSocketAddress server, ChannelCredentials credentials) {
+        return Grpc.newChannelBuilderForAddress(server.getAddress().getHostAddress(), server.getPort(), credentials)
                 .proxyDetector(address -> null)
                 .directExecutor()
                 .build();

@@ -36,6 +36,12 @@ public final class Child {
 
     /** The command line that runs this program, with or without the libraries of LMDB. */
     public static List<String> command(boolean lmdb, List<String> jvmFlags, List<String> arguments) throws IOException {
+        return command(List.of(), lmdb, jvmFlags, arguments);
+    }
+
+    /** The same, with jars whose classes replace those of this build. */
+    public static List<String> command(List<Path> first, boolean lmdb, List<String> jvmFlags, List<String> arguments)
+            throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(jvmFlags);
@@ -45,7 +51,7 @@ public final class Child {
         }
         String classPath = String.join(
                 java.io.File.pathSeparator,
-                jars().stream()
+                Stream.concat(first.stream(), jars().stream())
                         .filter(jar -> lmdb
                                 || !LMDB_ONLY
                                         .matcher(String.valueOf(jar.getFileName()))

@@ -11,6 +11,7 @@ public enum Figure {
     MICROS,
     P50_MICROS,
     P99_MICROS,
+    P999_MICROS,
     MAX_MICROS,
     /** Processor time of the only process, or of the leader. */
     CPU_MICROS,
@@ -18,6 +19,8 @@ public enum Figure {
     CLIENT_CPU_MICROS,
     /** Requests that were answered with an error. They count in no other figure. */
     REFUSED,
+    /** Requests at a fixed rate that ended with an error or a timeout. They count in the latencies, but not in the rate. */
+    FAILED,
     /** The rate of the writes that ran beside the measured work. */
     WRITES_PER_SECOND,
     /** The rate of those writes just before. */

@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -22,15 +23,19 @@ public final class Machine {
 
     /** Facts about this machine, with data in an existing directory. */
     static Map<String, String> describe(Path directory) throws IOException {
-        String processor = Files.readAllLines(Path.of("/proc/cpuinfo")).stream()
+        List<String> cpuInfo = Files.readAllLines(Path.of("/proc/cpuinfo"));
+        // The names of the flag on x86 and on Arm.
+        boolean sha = cpuInfo.stream().anyMatch(line -> line.matches(".*\\b(sha_ni|sha2)\\b.*"));
+        String processor = cpuInfo.stream()
                 .filter(line -> line.startsWith("model name"))
                 .map(line -> line.substring(line.indexOf(':') + 1).trim())
                 .findFirst()
                 .orElse(System.getProperty("os.arch"));
-        String machine = "%d cores of %s, %d GiB, %s"
+        String machine = "%d cores of %s %s SHA instructions, %d GiB, %s"
                 .formatted(
                         Runtime.getRuntime().availableProcessors(),
                         processor,
+                        sha ? "with" : "without",
                         Math.round(SYSTEM.getTotalMemorySize() / (double) (1 << 30)),
                         Files.getFileStore(directory).type());
         return new TreeMap<>(Map.of("machine", machine, "JDK", System.getProperty("java.version")));

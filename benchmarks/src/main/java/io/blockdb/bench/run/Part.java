@@ -25,7 +25,9 @@ import picocli.CommandLine.Option;
 public abstract class Part implements Callable<Integer> {
     private static final int ROUNDS = 3;
 
-    @Option(names = "--rounds", description = "So many rounds, without a time limit. Default: three.")
+    @Option(
+            names = "--rounds",
+            description = "So many rounds, without a time limit. Default: three, or one in a long part.")
     private @Nullable Integer rounds;
 
     @Option(names = "--minutes", description = "The time limit. What is not measured by then is left out.")
@@ -142,7 +144,12 @@ public abstract class Part implements Callable<Integer> {
 
     /** Runs the rounds. */
     public final void rounds(Round work) throws Exception {
-        int count = rounds != null ? rounds : quick ? 1 : ROUNDS;
+        rounds(ROUNDS, work);
+    }
+
+    /** Runs the rounds of a part that has another usual number of them. */
+    protected final void rounds(int usual, Round work) throws Exception {
+        int count = rounds != null ? rounds : quick ? 1 : usual;
         for (int round = 1; round <= count; round++) {
             work.run(round);
         }
@@ -172,7 +179,8 @@ public abstract class Part implements Callable<Integer> {
                 () -> add(new Sample(group, row, system, round, how.call())));
     }
 
-    private synchronized void add(Sample sample) {
+    /** Saves a sample. */
+    protected final synchronized void add(Sample sample) {
         if (!sample.figures().values().stream().allMatch(Double::isFinite)) {
             throw new IllegalStateException("a figure is not a number: " + sample.figures());
         }

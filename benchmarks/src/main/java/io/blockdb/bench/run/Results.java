@@ -39,8 +39,8 @@ public record Results(Map<String, String> facts, List<String> gaps, List<Sample>
             Map<Figure, Double> rounded = new TreeMap<>(sample.figures());
             rounded.replaceAll(
                     (figure, value) -> BigDecimal.valueOf(value).round(DIGITS).doubleValue());
-            lines.add(JSON.writeValueAsString(
-                    new Sample(sample.group(), sample.row(), sample.system(), sample.round(), rounded)));
+            lines.add(JSON.writeValueAsString(new Sample(
+                    sample.group(), sample.row(), sample.system(), sample.round(), rounded, sample.timeline())));
         }
         Path next = file.resolveSibling(file.getFileName() + ".new");
         Files.writeString(

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -57,16 +58,21 @@ final class Members implements AutoCloseable {
 
     /** Starts all members and waits until they serve. */
     void start() throws IOException, InterruptedException {
+        launch(this::command);
+        for (int i = 0; i < count; i++) {
+            awaitServing(i);
+        }
+    }
+
+    /** Starts each member with its command, and does not wait. */
+    void launch(IntFunction<List<String>> commands) throws IOException {
         Directories.fresh(directory);
         for (int i = 0; i < count; i++) {
             requireFree(firstPort + i);
             requireFree(firstPort + i + Product.SECOND_PORT);
         }
         for (int i = 0; i < count; i++) {
-            processes.add(run(i));
-        }
-        for (int i = 0; i < count; i++) {
-            awaitServing(i);
+            processes.add(run(i, commands.apply(i)));
         }
     }
 
@@ -79,9 +85,13 @@ final class Members implements AutoCloseable {
         }
     }
 
-    private Process run(int member) throws IOException {
+    private List<String> command(int member) {
         List<String> command = new ArrayList<>(program);
         command.addAll(product.arguments(directory.resolve("node" + member), firstPort, member, count));
+        return command;
+    }
+
+    private Process run(int member, List<String> command) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectInput(new File("/dev/null"))
@@ -200,7 +210,7 @@ final class Members implements AutoCloseable {
 
     /** Starts a member that was killed, and does not wait for it. */
     void restart(int member) throws IOException {
-        processes.set(member, run(member));
+        processes.set(member, run(member, command(member)));
     }
 
     /** Ends all members and deletes their data. */

@@ -59,7 +59,7 @@ enum Product {
                                 "--port=" + port,
                                 "--data-dir=" + data,
                                 "--cluster-id=node" + member,
-                                "--peers=" + all(count, i -> "node" + i + ":" + HOST + ":" + (firstPort + i)));
+                                "--peers=" + peers(firstPort, count));
             case ETCD ->
                 List.of(
                         "--name=node" + member,
@@ -90,6 +90,11 @@ enum Product {
                         "--auto-aof-rewrite-percentage",
                         "0");
         };
+    }
+
+    /** The members of a cluster of BlockDB, as {@code --peers} takes them. */
+    static String peers(int firstPort, int count) {
+        return all(count, i -> "node" + i + ":" + HOST + ":" + (firstPort + i));
     }
 
     private static String all(int count, IntFunction<String> member) {

@@ -123,6 +123,23 @@ public abstract class ServersPart extends Part {
         return scaled(seconds, 0.3);
     }
 
+    /** A part of the option {@code --warmup}. */
+    final double warmUpSeconds(double share) {
+        return scaled(warmup * share, 1);
+    }
+
+    final String etcd() {
+        return etcd;
+    }
+
+    final Path blockdb() {
+        return blockdb.toAbsolutePath();
+    }
+
+    final int port() {
+        return port;
+    }
+
     final Members startEtcd(int count) throws IOException, InterruptedException {
         return start(Product.ETCD, count, etcd);
     }
@@ -176,7 +193,7 @@ public abstract class ServersPart extends Part {
         sample(WARM_UP, what, "BlockDB", 1, () -> {
             List<ProcessHandle> processes = members.processes();
             long begun = System.nanoTime();
-            long end = begun + (long) (scaled(warmup * share, 1) * 1e9);
+            long end = begun + (long) (warmUpSeconds(share) * 1e9);
             double compiling;
             long pass;
             do {

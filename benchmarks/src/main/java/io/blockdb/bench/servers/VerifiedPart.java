@@ -48,6 +48,8 @@ public final class VerifiedPart extends Part {
     // The rows that the summary shows.
     public static final String GET = "verified get";
     public static final String PROVED_GET = "proved get";
+    public static final String AGED_GET = PROVED_GET + " that may be a second old";
+    public static final String BESIDE = ", beside 100 puts a second";
     public static final String WRITE = "verified write";
     public static final String CLUSTER_WRITE = WRITE + " in a cluster, signed by a majority";
 
@@ -145,15 +147,14 @@ public final class VerifiedPart extends Part {
                 Supplier<?> otherPut = () -> other.put(fresh("default"), value());
                 Supplier<?> write = () -> client.put(fresh("written"), value());
                 Supplier<?> verifiedWrite = () -> client.verified().put(fresh("written"), value());
-                String beside = ", beside 100 puts a second";
                 String key = client.verifierKeys().get(0);
                 compare(
                         row(GET, server, THREADS, get, verified),
-                        beside(row(GET + beside, server, THREADS, get, verified), put),
-                        beside(row(GET + beside + " of another client", server, THREADS, get, verified), otherPut),
+                        beside(row(GET + BESIDE, server, THREADS, get, verified), put),
+                        beside(row(GET + BESIDE + " of another client", server, THREADS, get, verified), otherPut),
                         row(PROVED_GET, server, THREADS, get, proved),
-                        beside(row(PROVED_GET + beside, server, THREADS, get, proved), put),
-                        beside(row("proved get that may be a second old" + beside, server, THREADS, get, aged), put),
+                        beside(row(PROVED_GET + BESIDE, server, THREADS, get, proved), put),
+                        beside(row(AGED_GET + BESIDE, server, THREADS, get, aged), put),
                         script(GET + " in Python, one at a time", key, "python3", "benchmarks/clients/gets.py"),
                         script(GET + " in JavaScript", key, "node", "benchmarks/clients/gets.mjs"),
                         row(WRITE, server, THREADS, write, verifiedWrite),

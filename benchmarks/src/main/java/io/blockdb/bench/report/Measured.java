@@ -19,7 +19,7 @@ record Measured(Results results, String group, String title) {
                 .toList();
     }
 
-    private List<Sample> samples() {
+    List<Sample> samples() {
         return results.samples().stream()
                 .filter(sample -> sample.group().equals(group) && sample.row().equals(title))
                 .toList();

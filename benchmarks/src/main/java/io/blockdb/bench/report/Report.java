@@ -31,22 +31,33 @@ public final class Report implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         List<Results> all = new ArrayList<>();
-        List<Path> pages = new ArrayList<>(List.of(readme, docs.resolve("performance.md")));
+        List<Path> pages =
+                new ArrayList<>(List.of(readme, docs.resolve("performance.md"), docs.resolve("performance/long.md")));
         for (String part : PARTS) {
-            Results found = Results.read(results.resolve(part + ".json"));
-            all.add(found);
+            all.add(read(part));
             pages.add(docs.resolve("performance/" + part + ".md"));
-            if (!found.samples().isEmpty()) {
-                Files.writeString(results.resolve(part + ".md"), Tables.raw(part, found));
-            }
         }
         Map<String, String> tables = Tables.of(all.get(0), all.get(1), all.get(2), all.get(3), all.get(4));
+        LongTables longRun = new LongTables(read("long-engine"), read("long-cluster"));
+        tables.putAll(longRun.tables());
+        for (Map.Entry<String, String> plot : longRun.plots().entrySet()) {
+            Files.writeString(docs.resolve("performance/" + plot.getKey() + ".svg"), plot.getValue());
+        }
         for (Path page : pages) {
             Files.writeString(page, fill(page, tables));
         }
         Files.writeString(
                 docs.resolve("performance/summary.svg"), Chart.of(Headline.all(all.get(0), all.get(1), all.get(2))));
         return 0;
+    }
+
+    /** Reads the results of a part, and writes its raw tables. */
+    private Results read(String part) throws IOException {
+        Results found = Results.read(results.resolve(part + ".json"));
+        if (!found.samples().isEmpty()) {
+            Files.writeString(results.resolve(part + ".md"), Tables.raw(part, found));
+        }
+        return found;
     }
 
     private static String fill(Path page, Map<String, String> tables) throws IOException {

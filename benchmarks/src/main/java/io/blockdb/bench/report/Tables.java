@@ -35,8 +35,10 @@ import io.blockdb.bench.servers.Step;
 import io.blockdb.bench.servers.VerifiedPart;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.DoubleFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -52,13 +54,14 @@ final class Tables {
 
     static Map<String, String> of(Results engine, Results server, Results cluster, Results proofs, Results verified) {
         Tables tables = new Tables();
-        tables.summary(engine, server, cluster, proofs, verified);
+        tables.summary(engine, server, cluster, proofs);
         tables.readme(engine, server, cluster);
         tables.engine(engine);
         tables.server(server);
         tables.cluster(cluster);
         tables.proofs(proofs);
         tables.verified(verified);
+        tables.origins(engine, server, cluster, proofs, verified);
         return tables.all;
     }
 
@@ -79,7 +82,7 @@ final class Tables {
     }
 
     /** What a part ran on, and what it did not measure. */
-    private static String run(Results results) {
+    static String run(Results results) {
         if (results.facts().isEmpty()) {
             return Table.EMPTY;
         }
@@ -99,15 +102,36 @@ final class Tables {
                 .orElse(0);
     }
 
-    private void summary(Results engine, Results server, Results cluster, Results proofs, Results verified) {
-        List<String> runs = Stream.of(verified, engine, server, cluster, proofs)
-                .map(Results::facts)
-                .filter(facts -> !facts.isEmpty())
-                .map(facts -> "commit %s on %s, JDK %s"
-                        .formatted(facts.get("commit"), facts.get("machine"), facts.get("JDK")))
-                .distinct()
-                .toList();
-        all.put("run", runs.isEmpty() ? Table.EMPTY : "Measured at " + String.join(", and at ", runs) + ".\n");
+    /** The line below a table that says where its parts were measured. It names them if they differ in that. */
+    static String origin(Map<String, Results> parts) {
+        Map<String, List<String>> runs = new LinkedHashMap<>();
+        new TreeMap<>(parts).forEach((part, results) -> {
+            Map<String, String> facts = results.facts();
+            if (!facts.isEmpty()) {
+                String run = "commit %s on %s, JDK %s"
+                        .formatted(facts.get("commit"), facts.get("machine"), facts.get("JDK"));
+                runs.computeIfAbsent(run, unused -> new ArrayList<>()).add(part);
+            }
+        });
+        return runs.isEmpty()
+                ? ""
+                : runs.entrySet().stream()
+                        .map(run ->
+                                run.getKey() + (runs.size() > 1 ? " (" + String.join(", ", run.getValue()) + ")" : ""))
+                        .collect(Collectors.joining(", and at ", "\nMeasured at ", ".\n"));
+    }
+
+    /** Adds its origin to each table that stands outside the page of its part. */
+    private void origins(Results engine, Results server, Results cluster, Results proofs, Results verified) {
+        String rivals = origin(Map.of("embedded", engine, "one server", server, "three members", cluster));
+        all.put("run", rivals.isEmpty() ? Table.EMPTY : rivals.stripLeading());
+        all.merge("rivals", rivals, String::concat);
+        all.merge("rates", rivals, String::concat);
+        all.merge("proof-costs", origin(Map.of("proofs", proofs)), String::concat);
+        all.merge("verified-summary", origin(Map.of("verified", verified)), String::concat);
+    }
+
+    private void summary(Results engine, Results server, Results cluster, Results proofs) {
         Measured make = new Measured(proofs, ProofsPart.PROOFS, ProofsPart.MAKE_RECEIPT);
         Measured check = new Measured(proofs, ProofsPart.PROOFS, ProofsPart.CHECK_RECEIPT);
         String blocks = ProofsPart.USUAL_BLOCKS;
@@ -397,6 +421,8 @@ final class Tables {
                 Table.of(Stream.of(
                                         VerifiedPart.GET,
                                         VerifiedPart.PROVED_GET,
+                                        VerifiedPart.PROVED_GET + VerifiedPart.BESIDE,
+                                        VerifiedPart.AGED_GET + VerifiedPart.BESIDE,
                                         VerifiedPart.WRITE,
                                         VerifiedPart.CLUSTER_WRITE)
                                 .map(title -> new Measured(results, VerifiedPart.CALLS, title))

@@ -4,10 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.bench.engine.EnginePart;
+import io.blockdb.bench.engine.LongEnginePart;
 import io.blockdb.bench.engine.Workload;
 import io.blockdb.bench.run.Figure;
 import io.blockdb.bench.run.Results;
 import io.blockdb.bench.run.Sample;
+import io.blockdb.bench.run.Timeline.Point;
+import io.blockdb.bench.servers.LongClusterPart;
+import io.blockdb.bench.servers.ServersPart;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +29,7 @@ class ReportTest {
     private static final List<String> PAGES = List.of(
             "README.md",
             "performance.md",
+            "performance/long.md",
             "performance/engine.md",
             "performance/server.md",
             "performance/cluster.md",
@@ -89,9 +94,72 @@ class ReportTest {
     }
 
     @Test
+    void theLongRunFillsTheReadmeAndThePlots() throws IOException {
+        List<Point> stall = List.of(new Point(600, 1000), new Point(0, 0), new Point(300, 1_000_000));
+        String group = LongEnginePart.GROUP;
+        save(
+                "long-engine",
+                "new",
+                new Sample(group, LongEnginePart.LOAD, "BlockDB", 1, Map.of(Figure.PER_SECOND, 300.0), stall),
+                new Sample(group, LongEnginePart.LOAD, "RocksDB", 1, Map.of(Figure.PER_SECOND, 150.0)),
+                new Sample(group, LongEnginePart.LOAD, "baseline 1", 1, Map.of(Figure.PER_SECOND, 100.0)),
+                new Sample(group, LongEnginePart.SPACE, "BlockDB", 1, Map.of(Figure.BYTES, 200.0)),
+                new Sample(group, LongEnginePart.SPACE, "RocksDB", 1, Map.of(Figure.BYTES, 100.0)));
+        save(
+                "long-cluster",
+                "new",
+                new Sample(
+                        ServersPart.BESIDE_ETCD,
+                        LongClusterPart.PUTS,
+                        "etcd",
+                        1,
+                        Map.of(
+                                Figure.P99_MICROS,
+                                1e3,
+                                Figure.P999_MICROS,
+                                2e3,
+                                Figure.MAX_MICROS,
+                                3e3,
+                                Figure.FAILED,
+                                4.0)));
+
+        assertTrue(report().contains("| puts in batches of 1,000 | 300 | 150 | – | 100 | 2.00 | 3.00 |\n"));
+
+        String readme = Files.readString(directory.resolve("README.md"));
+        assertTrue(readme.contains("| puts in batches of 1,000 | 300 | 150 | 2.00 |\n"), readme);
+        assertTrue(readme.contains("| bytes on disk for a record | 200 | 100 | 0.50 |\n"), readme);
+        assertTrue(readme.contains("| etcd | – | – | 1 ms | 2 ms | 3 ms | 4 |\n\nMeasured at commit new"), readme);
+        String plot = Files.readString(directory.resolve("performance/long-engine.svg"));
+        assertTrue(plot.contains("'186.7,90.0 298.3,220.0 410.0,155.0'"), "the rate falls to 0: " + plot);
+        assertTrue(plot.contains("'606.7,220.0 830.0,122.5'"), "an empty second has no latency: " + plot);
+    }
+
+    @Test
+    void aTableNamesTheRunOfEachOfItsParts() throws IOException {
+        save("verified", "a");
+        save("server", "b");
+        save("cluster", "c");
+
+        String pages = report();
+
+        assertTrue(pages.contains("majority | – | – |\n\nMeasured at commit a on host a, JDK 17.\n"), pages);
+        assertTrue(
+                pages.contains("to etcd | – | – | – |\n\nMeasured at commit b on host b, JDK 17 (one server),"
+                        + " and at commit c on host c, JDK 17 (three members).\n"),
+                pages);
+    }
+
+    private void save(String part, String commit, Sample... samples) throws IOException {
+        new Results(Map.of("commit", commit, "machine", "host " + commit, "JDK", "17"), List.of(), List.of(samples))
+                .write(directory.resolve(part + ".json"));
+    }
+
+    @Test
     void everyTableHasItsPlaceOnAPage() throws IOException {
+        Map<String, String> tables = Tables.of(engine, engine, engine, engine, engine);
+        tables.putAll(new LongTables(engine, engine).tables());
         assertEquals(
-                Tables.of(engine, engine, engine, engine, engine).keySet(),
+                tables.keySet(),
                 Pattern.compile("<!-- table (\\S+) -->\n\n[^<]+\n<!-- end -->")
                         .matcher(report())
                         .results()

@@ -1,0 +1,134 @@
+package io.blockdb.bench.report;
+
+import static io.blockdb.bench.engine.LongEnginePart.ROCKSDB;
+import static io.blockdb.bench.engine.LongEnginePart.VERSIONED;
+import static io.blockdb.bench.servers.LongClusterPart.BLOCKDB;
+import static io.blockdb.bench.servers.ServersPart.ETCD;
+
+import io.blockdb.bench.engine.LongEnginePart;
+import io.blockdb.bench.engine.Mix;
+import io.blockdb.bench.run.Figure;
+import io.blockdb.bench.run.Results;
+import io.blockdb.bench.servers.LongClusterPart;
+import io.blockdb.bench.servers.ServersPart;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** The tables and the plots of the long run. The choice of rows is fixed, so a run cannot drop a loss. */
+record LongTables(Results engine, Results cluster) {
+    private record Line(Measured row, Figure figure) {
+        String cell(String system) {
+            double median = row.median(system, figure);
+            return figure == Figure.MICROS ? Figures.time(median) : Figures.number(median);
+        }
+
+        /** Above 1 if BlockDB is better. */
+        String gain(String rival) {
+            Spread ratio = figure == Figure.PER_SECOND
+                    ? row.ratio(VERSIONED, rival, figure)
+                    : row.ratio(rival, VERSIONED, figure);
+            return ratio.text(Figures::ratio);
+        }
+    }
+
+    /** The tables, by the names in their markers. */
+    Map<String, String> tables() {
+        List<Line> load = List.of(
+                new Line(row(LongEnginePart.LOAD), Figure.PER_SECOND),
+                new Line(row(LongEnginePart.LONGEST_BATCH), Figure.MICROS),
+                new Line(row(LongEnginePart.FIRST_GETS), Figure.PER_SECOND),
+                new Line(row(LongEnginePart.LATER_GETS), Figure.PER_SECOND),
+                new Line(row(LongEnginePart.SPACE), Figure.BYTES));
+        List<Line> all = Stream.concat(load.stream(), mixes().map(row -> new Line(row, Figure.PER_SECOND)))
+                .toList();
+        List<String> pair = List.of(VERSIONED, ROCKSDB);
+        Map<String, String> tables = new HashMap<>();
+        tables.put("long-engine-run", Tables.run(engine));
+        tables.put("long-engine-summary", compare(all, pair) + Tables.origin(Map.of("engine", engine)));
+        tables.put("long-load", compare(load, engines()));
+        tables.put("long-mixes", latencies(mixes().toList(), pair).text());
+        tables.put("long-cluster-run", Tables.run(cluster));
+        tables.put("long-cluster", puts(ServersPart.BESIDE_ETCD));
+        tables.put("long-cluster-summary", puts(ServersPart.BESIDE_ETCD) + Tables.origin(Map.of("cluster", cluster)));
+        tables.put("long-cluster-warm-up", puts(ServersPart.WARM_UP));
+        for (String part : List.of("long-engine", "long-cluster")) {
+            tables.put(
+                    part + "-plot",
+                    plots().containsKey(part) ? "![Rate and latency over time](" + part + ".svg)\n" : Table.EMPTY);
+        }
+        return tables;
+    }
+
+    /** The plot of each part that has results. */
+    Map<String, String> plots() {
+        Map<String, String> plots = new HashMap<>();
+        if (!engine.samples().isEmpty()) {
+            plots.put(
+                    "long-engine",
+                    Plot.of(
+                            Stream.concat(Stream.of(row(LongEnginePart.LOAD)), mixes())
+                                    .toList(),
+                            engines()));
+        }
+        if (!cluster.samples().isEmpty()) {
+            plots.put("long-cluster", Plot.of(Measured.rows(cluster, ServersPart.BESIDE_ETCD), List.of(BLOCKDB, ETCD)));
+        }
+        return plots;
+    }
+
+    private Measured row(String title) {
+        return new Measured(engine, LongEnginePart.GROUP, title);
+    }
+
+    private Stream<Measured> mixes() {
+        return Stream.of(Mix.values()).map(mix -> row(mix.title()));
+    }
+
+    /** The usual systems, and the baseline if there is one. */
+    private List<String> engines() {
+        return Stream.concat(
+                        Stream.of(VERSIONED, ROCKSDB, LongEnginePart.WRITE_ONCE),
+                        row(LongEnginePart.LOAD).systems().stream())
+                .distinct()
+                .toList();
+    }
+
+    private String compare(List<Line> lines, List<String> systems) {
+        Table<Line> table = new Table<>(engine.samples().isEmpty() ? List.of() : lines, line -> line.row.title());
+        systems.forEach(system -> table.column(system, line -> line.cell(system)));
+        systems.stream()
+                .filter(system -> !system.equals(VERSIONED) && !system.equals(LongEnginePart.WRITE_ONCE))
+                .forEach(rival -> table.column("to " + rival, line -> line.gain(rival)));
+        return table.text();
+    }
+
+    private String puts(String group) {
+        return latencies(List.of(new Measured(cluster, group, LongClusterPart.PUTS)), List.of(BLOCKDB, ETCD))
+                .column(
+                        "failed",
+                        calls -> Figures.number(
+                                calls.row.of(calls.system, Figure.FAILED).max()))
+                .text();
+    }
+
+    private record Calls(Measured row, String system) {
+        String time(Figure figure) {
+            return Figures.time(row.median(system, figure));
+        }
+    }
+
+    private static Table<Calls> latencies(List<Measured> rows, List<String> systems) {
+        List<Calls> lines = rows.stream()
+                .filter(row -> !row.systems().isEmpty())
+                .flatMap(row -> systems.stream().map(system -> new Calls(row, system)))
+                .toList();
+        return new Table<>(lines, calls -> (rows.size() > 1 ? calls.row.title() + ": " : "") + calls.system)
+                .column("calls a second", calls -> calls.row.result(calls.system))
+                .column("median", calls -> calls.time(Figure.P50_MICROS))
+                .column("p99", calls -> calls.time(Figure.P99_MICROS))
+                .column("p99.9", calls -> calls.time(Figure.P999_MICROS))
+                .column("maximum", calls -> calls.time(Figure.MAX_MICROS));
+    }
+}

@@ -103,6 +103,24 @@ public final class ShardService<T> {
         return route(shard, false, call);
     }
 
+    /**
+     * Makes one attempt at a call to another member, which is the leader if that is known.
+     *
+     * @throws NotServedException if it has reached no replica
+     * @throws OutcomeUnknownException if its answer is lost
+     */
+    public <R> R tryRemote(int shard, Call<T, R> call) throws IOException {
+        List<Voter> holders = locator.holders(shard);
+        if (holders.isEmpty()) {
+            throw new NotServedException("no other member serves shard " + shard);
+        }
+        return callAt(holders.get(0), shard, call);
+    }
+
+    private <R> R callAt(Voter server, int shard, Call<T, R> call) throws IOException {
+        return locator.callWhileReachable(server, shard, holder -> call.on(calls.at(holder, type, shard, patience)));
+    }
+
     private <R> R route(int shard, boolean repeatable, Call<T, R> call) throws IOException {
         long begin = System.nanoTime();
         String reason = "no member serves it";
@@ -117,10 +135,7 @@ public final class ShardService<T> {
                     return call.on(implementation.apply(shard, member));
                 }
                 if (!holders.isEmpty()) {
-                    return locator.callWhileReachable(
-                            holders.get(attempt % holders.size()),
-                            shard,
-                            holder -> call.on(calls.at(holder, type, shard, patience)));
+                    return callAt(holders.get(attempt % holders.size()), shard, call);
                 }
             } catch (NotServedException | OutcomeUnknownException e) {
                 if (!repeatable && e instanceof OutcomeUnknownException) {

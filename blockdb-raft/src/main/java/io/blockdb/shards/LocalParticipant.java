@@ -14,9 +14,12 @@ import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.CommitRecord;
+import io.blockdb.raft.calls.BlockingCalls;
+import io.blockdb.raft.calls.CallFailure;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -40,7 +43,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     /** How long a batch waits for open parts. */
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final Duration END_PATIENCE = Duration.ofMillis(40);
+    /** How long a step may wait to share the round of the next write. */
+    private static final Duration PATIENCE = Duration.ofMillis(40);
 
     @Override
     public Commit write(ShardReadWriteSet readWriteSet) throws IOException {
@@ -49,8 +53,11 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
 
     @Override
     public CommitRecord.Part prepare(ShardReadWriteSet readWriteSet, Operation.Prepare step) throws IOException {
-        Commit commit =
-                write(readWriteSet.endingWith(step), holder -> holder.isOlderThan(step.age(), step.transaction()));
+        return partOf(
+                write(readWriteSet.endingWith(step), holder -> holder.isOlderThan(step.age(), step.transaction())));
+    }
+
+    private CommitRecord.Part partOf(Commit commit) throws IOException {
         OpenPart part = database.shard().prepared(commit.sequence() + commit.entries() - 1);
         return new CommitRecord.Part(router.layout().ledger(shard), part.sequence(), part.entries(), part.digest());
     }
@@ -69,10 +76,55 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
             return;
         }
         try {
-            Task.await(database.shard().endWithNext(step, END_PATIENCE));
+            Task.await(database.shard().endWithNext(step, PATIENCE));
         } catch (LockedException blockIsFull) {
             write(ShardReadWriteSet.of(step));
         }
+    }
+
+    @Override
+    public List<StepReply> steps(List<ShardReadWriteSet> steps) {
+        return proposeSteps(steps).stream()
+                .map(reply -> reply.exceptionally(failure -> new StepReply.Failed(CallFailure.of(Task.cause(failure))))
+                        .join())
+                .toList();
+    }
+
+    /** As {@link #steps}, without waiting for the replies. They arrive in the committing thread. */
+    List<CompletableFuture<StepReply>> proposeSteps(List<ShardReadWriteSet> steps) {
+        // The last step that somebody waits for begins the round. The first would begin it without the others.
+        int last = steps.size() - 1;
+        while (last >= 0 && steps.get(last).step() instanceof Operation.EndPart) {
+            last--;
+        }
+        List<CompletableFuture<StepReply>> replies = new ArrayList<>(steps.size());
+        for (ShardReadWriteSet each : steps) {
+            Duration patience = replies.size() == last ? Duration.ZERO : PATIENCE;
+            replies.add(Task.start(
+                    () -> each.step() instanceof Operation.EndPart end ? queueEnd(end) : proposeStep(each, patience)));
+        }
+        return replies;
+    }
+
+    private CompletableFuture<StepReply> proposeStep(ShardReadWriteSet each, Duration patience) throws IOException {
+        return database.shard()
+                .propose(each.author(), each.operations(), each.conditions(), each.requestId(), patience)
+                .thenCompose(commit -> Task.<StepReply>now(() -> each.step() instanceof Operation.Prepare
+                        ? new StepReply.Prepared(partOf(commit))
+                        : new StepReply.Decided(commit)))
+                .exceptionallyCompose(failure -> Task.cause(failure) instanceof RefusedException refused
+                                && (refused.reason() == Reason.LOCKED || refused.reason() == Reason.TABLE_CHANGED)
+                        ? CompletableFuture.completedFuture(new StepReply.Deferred())
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Tries once more after a failure, such as a full block. After that, {@link InDoubtResolver} ends the part. */
+    private CompletableFuture<StepReply> queueEnd(Operation.EndPart step) throws IOException {
+        CompletableFuture<?> unused = database.shard()
+                .endWithNext(step, PATIENCE)
+                .exceptionallyCompose(
+                        failure -> BlockingCalls.start(router.workers(), () -> write(ShardReadWriteSet.of(step))));
+        return CompletableFuture.completedFuture(new StepReply.Queued());
     }
 
     /** Only older transactions wait for younger ones, so no circle of them waits. */

@@ -30,6 +30,9 @@ interface Participant {
      */
     void end(Operation.EndPart step, boolean urgent) throws IOException;
 
+    /** Proposes steps of several transactions together, and returns a reply for each. Waits for no lock. */
+    List<StepReply> steps(List<ShardReadWriteSet> steps) throws IOException;
+
     /** How a transaction has ended here by now. */
     Optional<OutcomeEntry> outcome(String transaction) throws IOException;
 

@@ -19,6 +19,9 @@ interface ShardRouter {
     /** Makes a step of two-phase commit. It may run twice. */
     <R> R step(int shard, Call<Participant, R> call) throws IOException;
 
+    /** Makes one attempt at {@link Participant#steps}. A replica of this server may complete the replies later. */
+    List<CompletableFuture<StepReply>> proposeSteps(int shard, List<ShardReadWriteSet> steps) throws IOException;
+
     /** Writes a batch of one shard at most once. */
     Commit write(int shard, ShardReadWriteSet readWriteSet) throws IOException;
 

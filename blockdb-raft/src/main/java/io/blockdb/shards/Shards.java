@@ -40,6 +40,9 @@ public final class Shards {
     /** Longer than a call may wait for locks or for a leader. */
     private static final Duration WRITE_PATIENCE = Duration.ofSeconds(12);
 
+    /** Other transactions queue behind a shared call, so it gives up early. */
+    private static final Duration SHARED_PATIENCE = Duration.ofSeconds(1);
+
     static final Duration READ_PATIENCE = Duration.ofSeconds(25);
 
     private final ShardedMember replicas;
@@ -77,6 +80,25 @@ public final class Shards {
         @Override
         public <R> R step(int shard, Call<Participant, R> call) throws IOException {
             return participants.call(shard, call);
+        }
+
+        @Override
+        public List<CompletableFuture<StepReply>> proposeSteps(int shard, List<ShardReadWriteSet> steps)
+                throws IOException {
+            RaftMember member = replicas.acquire(shard);
+            if (member == null) {
+                return participants.within(SHARED_PATIENCE).tryRemote(shard, remote -> remote.steps(steps)).stream()
+                        .map(CompletableFuture::completedFuture)
+                        .toList();
+            }
+            List<CompletableFuture<StepReply>> replies = List.of();
+            try {
+                replies = participant(shard, member).proposeSteps(steps);
+                return replies;
+            } finally {
+                CompletableFuture<?> unused = CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+                        .whenComplete((done, failure) -> replicas.release(shard));
+            }
         }
 
         @Override
@@ -141,13 +163,16 @@ public final class Shards {
     }
 
     /**
-     * As {@link BlockDb#writeAsync}, for a batch whose conditions are about keys. No thread waits for a batch of one shard
-     * that this member holds.
+     * As {@link BlockDb#writeAsync}, for a batch whose conditions are about keys. No thread waits for a small batch whose
+     * shards this member holds, unless a lock is in its way.
      */
     CompletableFuture<ShardCommit> write(WriteBatch batch, Executor answers) throws IOException {
         PartitionedBatch partitioned = PartitionedBatch.of(layout(), batch);
+        if (!partitioned.parts().isEmpty()) {
+            return coordinator.writeAsync(partitioned, answers);
+        }
         int home = partitioned.home();
-        RaftMember member = partitioned.parts().isEmpty() ? replicas.acquire(home) : null;
+        RaftMember member = replicas.acquire(home);
         if (member == null) {
             return start(() -> coordinator.write(partitioned));
         }

@@ -15,9 +15,11 @@ import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.calls.BlockingCalls;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,7 +27,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -39,7 +44,10 @@ import org.slf4j.LoggerFactory;
  * Commits transactions over several shards in two phases. Any member coordinates the transactions of its own clients. It
  * stores nothing: if it stops, {@link InDoubtResolver} ends what it has left open.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Transactions share their calls and rounds through {@link StepBatcher}s. Only a deferred step and a failure need a thread.
+ *
+ * <p>Threading: any thread. Methods without a future block. What follows a step runs in the committing thread of a shard, and
+ * must not block.
  */
 final class TwoPhaseCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(TwoPhaseCoordinator.class);
@@ -55,6 +63,12 @@ final class TwoPhaseCoordinator {
     private final String nodeId;
     private final LongSupplier micros;
     private final SecureRandom random = new SecureRandom();
+
+    /** By shard. A shard that slows its writers delays these steps, so they have their own queue. */
+    private final Map<Integer, StepBatcher> prepares = new ConcurrentHashMap<>();
+
+    /** By shard: decisions, and the ends of parts. */
+    private final Map<Integer, StepBatcher> decisions = new ConcurrentHashMap<>();
 
     /** @param micros the time, which only decides who gives way */
     TwoPhaseCoordinator(ShardRouter router, String nodeId, LongSupplier micros) {
@@ -78,23 +92,40 @@ final class TwoPhaseCoordinator {
         if (batch.parts().isEmpty()) {
             return new ShardCommit(batch.home(), router.write(batch.home(), batch.readWriteSet(batch.home())), null);
         }
+        return Task.await(writeAsync(batch, Runnable::run));
+    }
+
+    /** As {@link #write}, for a batch over several shards. The future completes in an executor. */
+    CompletableFuture<ShardCommit> writeAsync(PartitionedBatch batch, Executor answers) {
         long age = now();
         long begin = System.nanoTime();
-        for (int attempt = 0; ; attempt++) {
-            try {
-                return commit(newId(), age, batch);
-            } catch (RefusedException e) {
-                if (e.reason() != Reason.LOCKED && e.reason() != Reason.TRANSACTION_ENDED) {
-                    return repeated(batch, e);
-                }
-                if (System.nanoTime() - begin > RETRY_NANOS) {
-                    throw new LockedException(
-                            null, "the batch was tried " + (attempt + 1) + " times: " + e.getMessage());
-                }
+        CompletableFuture<ShardCommit> written = Task.start(() -> attempt(newId(), age, batch, true))
+                .exceptionallyCompose(failure -> Task.cause(failure) instanceof RefusedException refusal
+                        ? inWorker(() -> retry(batch, age, begin, refusal))
+                        : CompletableFuture.failedFuture(failure));
+        // The caller also gets the true answer if it has shut down its executor.
+        return written.whenCompleteAsync((commit, failure) -> {}, answers).exceptionallyCompose(failure -> written);
+    }
+
+    /** Goes on after a refused attempt. The next ones share no calls, because they will probably have to wait for locks. */
+    private ShardCommit retry(PartitionedBatch batch, long age, long begin, RefusedException first) throws IOException {
+        RefusedException refusal = first;
+        for (int attempt = 0;
+                refusal.reason() == Reason.LOCKED || refusal.reason() == Reason.TRANSACTION_ENDED;
+                attempt++) {
+            if (System.nanoTime() - begin > RETRY_NANOS) {
+                throw new LockedException(
+                        null, "the batch was tried " + (attempt + 1) + " times: " + refusal.getMessage());
             }
             LockSupport.parkNanos(
                     ThreadLocalRandom.current().nextLong(PAUSE_NANOS << Math.min(attempt, DOUBLINGS_MAX)));
+            try {
+                return Task.await(attempt(newId(), age, batch, false));
+            } catch (RefusedException e) {
+                refusal = e;
+            }
         }
+        return repeated(batch, refusal);
     }
 
     /**
@@ -104,33 +135,87 @@ final class TwoPhaseCoordinator {
      *     will never be committed
      */
     ShardCommit commit(String id, long age, PartitionedBatch partitioned) throws IOException {
+        return Task.await(attempt(id, age, partitioned, true));
+    }
+
+    private CompletableFuture<ShardCommit> attempt(String id, long age, PartitionedBatch partitioned, boolean shared)
+            throws IOException {
         partitioned.checkLimits();
         int home = partitioned.home();
-        Operation.Decide decide = new Operation.Decide(
-                id,
-                prepare(partitioned, new Operation.Prepare(id, router.layout().ledger(home), age)));
-        Commit commit;
+        return prepare(partitioned, new Operation.Prepare(id, router.layout().ledger(home), age), shared)
+                .thenCompose(parts -> decide(partitioned, new Operation.Decide(id, parts), age, shared))
+                .thenApply(commit -> {
+                    endLater(new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), partitioned.parts());
+                    return new ShardCommit(home, commit, id);
+                });
+    }
+
+    private CompletableFuture<StepReply> submit(int shard, ShardReadWriteSet step, boolean shared) {
+        if (!shared) {
+            return CompletableFuture.completedFuture(new StepReply.Deferred());
+        }
+        return (step.step() instanceof Operation.Prepare ? prepares : decisions)
+                .computeIfAbsent(shard, unused -> new StepBatcher(router, shard))
+                .submit(step);
+    }
+
+    private <R> CompletableFuture<R> inWorker(Callable<R> task) {
+        return BlockingCalls.start(router.workers(), task);
+    }
+
+    private CompletableFuture<Commit> decide(
+            PartitionedBatch partitioned, Operation.Decide step, long age, boolean shared) {
+        int home = partitioned.home();
+        ShardReadWriteSet readWriteSet = partitioned.readWriteSet(home);
+        CompletableFuture<Commit> answer = submit(home, readWriteSet.endingWith(step), shared)
+                .thenCompose(reply -> reply instanceof StepReply.Decided decided
+                        ? CompletableFuture.completedFuture(decided.commit())
+                        : inWorker(() -> router.step(home, shard -> shard.decide(readWriteSet, step, age))));
+        return answer.exceptionallyCompose(failure -> inWorker(
+                        () -> commitOrAbort(partitioned, step.transaction(), answer))
+                // A server that is stopping has no worker to ask the home.
+                .exceptionallyCompose(e -> CompletableFuture.failedFuture(
+                        e instanceof NotServedException ? unknown(home, step.transaction(), e) : e)));
+    }
+
+    private Commit commitOrAbort(PartitionedBatch partitioned, String id, CompletableFuture<Commit> answer)
+            throws IOException {
         try {
-            commit = router.step(home, shard -> shard.decide(partitioned.readWriteSet(home), decide, age));
+            return Task.await(answer);
         } catch (IOException | RuntimeException e) {
             // Even after a refusal, an earlier copy of the call may be on its way. Only an entry in the home ends that.
-            OutcomeEntry outcomeEntry = abort(home, id);
+            OutcomeEntry outcomeEntry = abort(partitioned.home(), id);
             if (!outcomeEntry.outcome().committed()) {
                 release(id, partitioned.parts());
-                throw failure(partitioned, Map.of(home, e));
+                throw failure(partitioned, Map.of(partitioned.home(), e));
             }
-            commit = outcomeEntry.batch(false);
+            return outcomeEntry.batch(false);
         }
-        endLater(new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), partitioned.parts());
-        return new ShardCommit(home, commit, id);
     }
 
     /** Opens all parts, or none. Nothing was sent to the home yet, so a failure needs no entry there. */
-    private List<CommitRecord.Part> prepare(PartitionedBatch partitioned, Operation.Prepare step) throws IOException {
+    private CompletableFuture<List<CommitRecord.Part>> prepare(
+            PartitionedBatch partitioned, Operation.Prepare step, boolean shared) {
+        List<CompletableFuture<CommitRecord.Part>> answers = new ArrayList<>();
+        for (int shard : partitioned.parts()) {
+            ShardReadWriteSet readWriteSet = partitioned.readWriteSet(shard);
+            answers.add(submit(shard, readWriteSet.endingWith(step), shared)
+                    .thenCompose(reply -> reply instanceof StepReply.Prepared prepared
+                            ? CompletableFuture.completedFuture(prepared.part())
+                            : inWorker(() -> router.step(shard, each -> each.prepare(readWriteSet, step)))));
+        }
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> answers.stream().map(CompletableFuture::join).toList())
+                .exceptionallyCompose(failure -> inWorker(() -> {
+                    throw releaseAfterFailure(partitioned, step.transaction(), answers);
+                }));
+    }
+
+    /** Ends the parts that were opened, and reports the others as {@link #failure} does. */
+    private IOException releaseAfterFailure(
+            PartitionedBatch partitioned, String id, List<CompletableFuture<CommitRecord.Part>> answers)
+            throws IOException {
         List<Integer> shards = partitioned.parts();
-        List<CompletableFuture<CommitRecord.Part>> answers = router.start(
-                shards,
-                shard -> router.step(shard, participant -> participant.prepare(partitioned.readWriteSet(shard), step)));
         Map<Integer, CommitRecord.Part> parts = new LinkedHashMap<>();
         Map<Integer, Exception> failures = new LinkedHashMap<>();
         for (int i = 0; i < shards.size(); i++) {
@@ -140,11 +225,8 @@ final class TwoPhaseCoordinator {
                 failures.put(shards.get(i), e);
             }
         }
-        if (!failures.isEmpty()) {
-            release(step.transaction(), List.copyOf(parts.keySet()));
-            throw failure(partitioned, failures);
-        }
-        return List.copyOf(parts.values());
+        release(id, List.copyOf(parts.keySet()));
+        return failure(partitioned, failures);
     }
 
     /** Throws the refusal of an attempt that will never be committed, or returns its other failure. */
@@ -175,11 +257,15 @@ final class TwoPhaseCoordinator {
             return router.step(home, shard -> shard.abort(id, "its commit failed"))
                     .orElseThrow();
         } catch (IOException | RuntimeException e) {
-            throw new OutcomeUnknownException(
-                    "shard " + home + " does not say whether it has committed transaction " + id + ": "
-                            + e.getMessage(),
-                    e);
+            throw unknown(home, id, e);
         }
+    }
+
+    private static OutcomeUnknownException unknown(int home, String id, Throwable cause) {
+        return new OutcomeUnknownException(
+                "shard " + home + " does not say whether it has committed transaction " + id + ": "
+                        + cause.getMessage(),
+                cause);
     }
 
     /** Ends the parts of a transaction that will never be committed. Waits, so that the next attempt does not meet them. */
@@ -192,10 +278,14 @@ final class TwoPhaseCoordinator {
         router.each(shards, shard -> tryToEnd(shard, step, true));
     }
 
+    /** As {@link #endNow}, but returns at once. */
     void endLater(Operation.EndPart step, List<Integer> shards) {
         boolean commits = step.decision() != Operation.EndPart.ABORTED;
         for (int shard : shards) {
-            CompletableFuture<?> unused = BlockingCalls.start(router.workers(), () -> tryToEnd(shard, step, !commits));
+            CompletableFuture<?> unused = submit(shard, ShardReadWriteSet.of(step), commits)
+                    .thenCompose(reply -> reply instanceof StepReply.Queued
+                            ? CompletableFuture.completedFuture(true)
+                            : inWorker(() -> tryToEnd(shard, step, !commits)));
         }
     }
 

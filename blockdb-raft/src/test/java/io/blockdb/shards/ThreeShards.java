@@ -18,6 +18,7 @@ import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.raft.ShardService.Call;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.raft.calls.OverTheWire;
 import io.blockdb.service.Cut;
 import java.io.IOException;
@@ -126,7 +127,19 @@ final class ThreeShards implements AutoCloseable {
         return coordinator(router(network));
     }
 
+    /** Refuses shared calls, as a member of 0.3.0 does. So each step is a call of its own. */
     ShardRouter router(Network network) {
+        return router(
+                (call, delivery) -> {
+                    if (call.startsWith("steps")) {
+                        throw new NotServedException("the member does not serve " + call);
+                    }
+                    return network.send(call, delivery);
+                },
+                Runnable::run);
+    }
+
+    ShardRouter router(Network network, Executor workers) {
         return new ShardRouter() {
             @Override
             public ShardLayout layout() {
@@ -136,6 +149,14 @@ final class ThreeShards implements AutoCloseable {
             @Override
             public <R> R step(int shard, Call<Participant, R> call) throws IOException {
                 return call.on(behind(network, Participant.class, shard, () -> shard(shard)));
+            }
+
+            @Override
+            public List<CompletableFuture<StepReply>> proposeSteps(int shard, List<ShardReadWriteSet> steps)
+                    throws IOException {
+                return step(shard, participant -> participant.steps(steps)).stream()
+                        .map(CompletableFuture::completedFuture)
+                        .toList();
             }
 
             @Override
@@ -150,7 +171,7 @@ final class ThreeShards implements AutoCloseable {
 
             @Override
             public Executor workers() {
-                return Runnable::run;
+                return workers;
             }
         };
     }

@@ -193,7 +193,23 @@ public final class ShardLedger {
      * thread, so what depends on it must not block.
      */
     public CompletableFuture<Commit> endWithNext(Operation.EndPart step, Duration patience) throws IOException {
-        return writePath.systemWithNext(step, patience);
+        return propose("", List.of(step), List.of(), null, patience);
+    }
+
+    /**
+     * As {@link #write}, but does not wait for the answer, and does not try again if a table has changed. The future completes in
+     * the committing thread, so what depends on it must not block.
+     *
+     * @param patience how long the batch may wait to share the block of the next write
+     */
+    public CompletableFuture<Commit> propose(
+            String author,
+            List<Operation> operations,
+            List<Condition> conditions,
+            byte @Nullable [] requestId,
+            Duration patience)
+            throws IOException {
+        return writePath.propose(operations, author, requestId, ReadRanges.joined(conditions), patience);
     }
 
     /** The parts that are open in a snapshot, in the order of the ledger. */

@@ -21,7 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** An exception on its way to the member that has made a call. */
-sealed interface CallFailure {
+public sealed interface CallFailure {
     /** The exception as the caller gets it. */
     Exception exception();
 

@@ -295,16 +295,30 @@ public final class WritePath {
                 both.existing());
     }
 
-    /** As {@link CommitPipeline#commitWithNext}. The future completes in the committing thread. */
-    public CompletableFuture<Commit> systemWithNext(Operation operation, Duration patience) throws IOException {
+    /** As {@code ShardLedger.propose}. */
+    public CompletableFuture<Commit> propose(
+            List<Operation> operations,
+            String author,
+            byte @Nullable [] requestId,
+            List<Condition> conditions,
+            Duration patience)
+            throws IOException {
+        CommitPipeline commits = pipeline();
+        Batch batch = prepare(operations, author, requestId, conditions);
+        RuleViolations violations = RuleViolations.of(operations, state);
         CompletableFuture<Commit> future = new CompletableFuture<>();
-        pipeline().commitWithNext(prepare(List.of(operation), "", null, List.of()), patience, (commit, failure) -> {
+        CommitPipeline.CommitCallback taker = (commit, failure) -> {
             if (failure == null) {
-                future.complete(commit);
+                future.complete(written(Objects.requireNonNull(commit)));
             } else {
-                future.completeExceptionally(failure);
+                future.completeExceptionally(failure instanceof RefusedException e ? violations.explained(e) : failure);
             }
-        });
+        };
+        if (patience.isZero()) {
+            commits.commitAsync(batch.checked(violations.check()), false, Runnable::run, taker);
+        } else {
+            commits.commitWithNext(batch.checked(violations.check()), patience, taker);
+        }
         return future;
     }
 

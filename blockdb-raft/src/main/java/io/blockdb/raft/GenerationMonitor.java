@@ -5,6 +5,7 @@ import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.group.MemberCalls;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.log.Generation;
@@ -42,8 +43,6 @@ import org.slf4j.LoggerFactory;
  */
 final class GenerationMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(GenerationMonitor.class);
-
-    private static final long ANSWER_MILLIS = 1_000;
 
     /** A generation that has been silent for this long is neither compared nor reported. */
     private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -215,7 +214,7 @@ final class GenerationMonitor {
                         pending().stream().map(Contact::address))
                 .flatMap(addresses -> addresses)
                 .distinct()
-                .map(address -> MemberService.meet(host.channels.toAnyCluster(address), own, ANSWER_MILLIS)
+                .map(address -> MemberService.meet(host.channels.toAnyCluster(address), own, MemberCalls.ANSWER_MILLIS)
                         .thenAccept(report -> hear(current, report))
                         .exceptionally(silentOrOlderRelease -> null))
                 .toList()
@@ -340,7 +339,8 @@ final class GenerationMonitor {
                 int shard = member.group().shard();
                 if (Generation.of(server.group()) == rival.generation() && !compared.contains(shard)) {
                     MemberInfo replica = MemberService.infoIfHeld(
-                            new MemberChannels(host.channels, shard).to(server.raftAddress()), ANSWER_MILLIS);
+                            new MemberChannels(host.channels, shard).to(server.raftAddress()),
+                            MemberCalls.ANSWER_MILLIS);
                     if (replica != null && replica.leads()) {
                         host.recordFork(shard, replica);
                         compared.add(shard);

@@ -36,7 +36,14 @@ final class JoiningReplica implements LifecycleRunner.Replica {
         this.host = replica.host();
         this.shard = replica.group().shard();
         for (Path log : host.files.formerLogs(shard)) {
-            formerLog = new FormerLog(log, host.files.directoryOf(shard), replica.engine());
+            try {
+                formerLog = new FormerLog(log, host.files.directoryOf(shard), replica.engine());
+            } catch (IOException | IllegalStateException e) {
+                throw new IOException(
+                        "the former Raft log cannot be read: " + e.getMessage()
+                                + ". To recover without the writes that only it has, move " + log + " away",
+                        e);
+            }
         }
     }
 
@@ -77,6 +84,11 @@ final class JoiningReplica implements LifecycleRunner.Replica {
         FormerLog.End former = formerEnd();
         long micros = Math.max(host.config.clock().micros(), head == null ? 0 : head.timestamp());
         return 1 + Math.max(micros / 1000, former == null ? 0 : Generation.of(former.groupId()));
+    }
+
+    @Override
+    public boolean hasHeadOf(MemberInfo server) throws IOException {
+        return replica.engine().pointAt(server.blocks()).lastHash().toString().equals(server.lastHash());
     }
 
     @Override

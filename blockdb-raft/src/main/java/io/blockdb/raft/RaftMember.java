@@ -418,15 +418,15 @@ public final class RaftMember implements AutoCloseable {
         return database;
     }
 
-    public MemberState.Phase phase() {
-        return lifecycle.state().phase();
+    public MemberState state() {
+        return lifecycle.state();
     }
 
     /** What this member waits for before it serves; empty once it does. */
     public String waitingFor() {
         String reason = host.generations.pauseReason();
         MemberState state = lifecycle.state();
-        if (reason.isEmpty() && state.phase() != MemberState.Phase.SERVING) {
+        if (reason.isEmpty() && !(state instanceof MemberState.Serving)) {
             reason = state.waitingFor() + peerDirectory.refusals();
         } else if (reason.isEmpty()) {
             reason = config.clock().isSet()
@@ -445,6 +445,7 @@ public final class RaftMember implements AutoCloseable {
         String reason = waitingFor();
         reason = reason.isEmpty() ? writeRefusal() : reason;
         reason = reason.isEmpty() ? peerDirectory.cutOffReason() : reason;
+        reason = reason.isEmpty() && !group.listsSelf() ? state().waitingFor() : reason;
         return reason.isEmpty() ? faultMonitor.lag() : reason;
     }
 

@@ -3,6 +3,7 @@ package io.blockdb.raft;
 import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.group.MemberCalls;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.membership.BootstrapPlanner;
@@ -23,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread.
  */
 final class ShardBootstrap {
-    private static final long ANSWER_MILLIS = 1_000;
-
     /** The check reads the outcome of every transaction of a shard. */
     private static final Duration CHECK = Duration.ofHours(1);
 
@@ -105,6 +104,8 @@ final class ShardBootstrap {
         RaftMember own = host.member(shard);
         if (step instanceof BootstrapPlanner.Step.Replay replay && isOwn(replay.node()) && own != null) {
             own.joining.replayFormerLog();
+        } else if (step instanceof BootstrapPlanner.Step.Form form && isOwn(form.node()) && own != null) {
+            BootstrapPlanner.requireOneHistory(form.node(), own.joining, copies);
         }
         return step instanceof BootstrapPlanner.Step.Form form ? form.node() : null;
     }
@@ -117,7 +118,7 @@ final class ShardBootstrap {
         }
         MemberChannels toShard = new MemberChannels(host.channels, shard);
         for (String peer : host.config.peers()) {
-            MemberInfo copy = MemberService.infoIfHeld(toShard.to(peer), ANSWER_MILLIS);
+            MemberInfo copy = MemberService.infoIfHeld(toShard.to(peer), MemberCalls.ANSWER_MILLIS);
             if (copy != null) {
                 copies.add(copy);
             }

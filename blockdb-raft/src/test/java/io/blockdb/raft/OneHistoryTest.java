@@ -173,6 +173,26 @@ class OneHistoryTest {
         members.assertIdentical();
     }
 
+    @Test
+    void aRecoveryWithTwoHistoriesWaitsForTheChoice() throws IOException {
+        for (String name : List.of("a", "b", "c")) {
+            members.stop(name);
+            Directories.delete(members.directory(name).resolve("raft/groups"));
+            MemberFiles.request(members.directory(name), MemberFiles.Recovery.TOGETHER);
+        }
+        fork("a", 5);
+        fork("c", 1);
+        for (String name : List.of("a", "b", "c")) {
+            members.start(name);
+        }
+
+        awaitProblem("a", "hold two histories");
+        rejoin("a");
+
+        assertArrayEquals(VALUE, members.database("a").get(bytes("fork 0 of c")));
+        members.assertIdentical();
+    }
+
     /** The old cluster has proposed the write, and its majority lacks it. It may have been acknowledged or not. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})

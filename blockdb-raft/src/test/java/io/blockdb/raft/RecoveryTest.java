@@ -221,6 +221,33 @@ class RecoveryTest {
         }
     }
 
+    @Test
+    @Tag("full")
+    void theOnlyMemberWithADamagedLogIsToldHowToRecover() throws IOException {
+        try (Members members = new Members(root, "a")) {
+            members.startAll();
+            createTable(members);
+            put(members, "a", "rots in the log");
+            put(members, "a", "stays");
+            members.stop("a");
+            Path directory = members.directory("a");
+            flip(directory.resolve("raft"), "rots in the log");
+
+            MemberFiles.request(directory, MemberFiles.Recovery.REJOIN);
+            IOException kept = assertThrows(IOException.class, () -> members.start("a"));
+            assertTrue(kept.getMessage().contains("without --rejoin"), kept::getMessage);
+            MemberFiles.request(directory, MemberFiles.Recovery.ALONE);
+            IOException damaged = assertThrows(IOException.class, () -> members.start("a"));
+            Path log = LogFiles.all(new DiskFileSystem(), directory.resolve("raft/former/groups"))
+                    .get(0);
+            assertTrue(damaged.getMessage().contains("move " + log + " away"), damaged::getMessage);
+            Files.move(log, root.resolve("damaged"));
+            members.start("a");
+
+            assertEquals(2, revisions(members, "a"));
+        }
+    }
+
     /** A recovery finds the former cluster by this list, and the server may be killed at any moment. */
     @Test
     void aServerRecordsTheMembersBeforeItServes() throws IOException {

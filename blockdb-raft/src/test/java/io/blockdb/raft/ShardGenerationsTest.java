@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,37 @@ class ShardGenerationsTest {
 
     private static void writeToShardOne(ShardedMember server, String table) throws IOException {
         replica(server, 1).database().createTable(TableName.of(table), TablePolicy.VERSIONED, false);
+    }
+
+    @Test
+    void aRecoveryFormsNoShardFromTwoHistories(@TempDir Path root) throws IOException {
+        Members members = new Members(root.resolve("original"), "a", "b");
+        Members copy = new Members(root.resolve("copy"), "a");
+        start(members).close();
+        Files.createDirectories(copy.root);
+        Directories.copy(members.directory("a"), copy.directory("a"));
+        MemberFiles.request(copy.directory("a"), MemberFiles.Recovery.ALONE);
+        for (Members side : List.of(members, copy)) {
+            try (ShardedMember server = start(side)) {
+                writeToShardOne(server, side.root.getFileName().toString());
+            }
+        }
+        Directories.delete(copy.directory("a").resolve("raft"));
+        Files.move(copy.directory("a"), members.directory("b"));
+        MemberFiles.request(members.directory("a"), MemberFiles.Recovery.TOGETHER);
+
+        List<String> peers = List.of(members.address("a"), members.address("b"));
+        ShardSettings shards = new ShardSettings(2, 3, 0);
+        try (ShardedMember a = new ShardedMember(members.config("a", peers, false), shards);
+                ShardedMember b = new ShardedMember(members.config("b", peers, false), shards)) {
+            a.start();
+            b.start();
+            String refusal =
+                    "hold two histories of ledger " + replica(a, 1).engine().ledgerId();
+            await("one refuses", () -> (replica(a, 0).problem() + replica(b, 0).problem()).contains(refusal));
+            assertNull(replica(a, 1).group().id());
+            assertNull(replica(b, 1).group().id());
+        }
     }
 
     @ParameterizedTest

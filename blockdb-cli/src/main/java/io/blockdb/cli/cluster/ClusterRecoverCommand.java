@@ -133,7 +133,7 @@ final class ClusterRecoverCommand extends BaseCommand {
 
     private void explain() throws IOException {
         if (rejoin) {
-            out().line("This member gives up its Raft log and its votes. Nothing is lost if the others have a leader.");
+            out().line("This member gives up its Raft log and its votes. It starts only if the others have a leader.");
             return;
         }
         out().line("A write that was acknowledged later is lost, unless a server of the new cluster");

@@ -99,6 +99,11 @@ public final class LogCopies {
         return LogFiles.ofShard(disk, raft.resolve(FORMER).resolve(GROUPS), shard);
     }
 
+    /** The same, of all shards. */
+    public List<Path> allFormer() throws IOException {
+        return LogFiles.all(disk, raft.resolve(FORMER).resolve(GROUPS));
+    }
+
     /** Keeps the content of a file that is about to be cut. Returns the copy. */
     public static Path keepTorn(Path replica, Path file, byte[] content) throws IOException {
         return Files.write(Files.createTempFile(replica, TORN, "-" + file.getFileName()), content);

@@ -17,12 +17,16 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>If one belongs to a group, the node joins that; of several generations the newest that has not lost.
  *   <li>If all have answered and none does, one node forms the group and the others join it: the one with the longest ledger, and of
- *       equal ones the one with the smallest name. After a recovery, the best {@link FormerLog} is applied before.
+ *       equal ones the one with the smallest name. After a recovery, the best {@link FormerLog} is applied before. That node
+ *       goes on only if all others wait for it, and none has another history.
  *   <li>Otherwise it waits: a node that does not answer may hold the ledger.
  * </ul>
  */
 public final class BootstrapPlanner {
     static final String IF_MOVED = ". If the members have moved, start this server with --join and the address of one";
+
+    /** A founder reads these words and those of {@link #awaiting}, also from older releases. So they never change. */
+    private static final String NO_CLUSTER = " does not belong to a cluster yet";
 
     private static final Comparator<MemberInfo> SMALLEST_NAME_LAST =
             Comparator.comparing(MemberInfo::nodeId, Comparator.reverseOrder());
@@ -86,8 +90,8 @@ public final class BootstrapPlanner {
             return new Step.Wait("waiting for " + String.join(", ", silent) + " to answer" + IF_MOVED);
         }
         if (joins) {
-            return new Step.Wait(
-                    String.join(", ", addresses) + " does not belong to a cluster yet, so this server is waiting");
+            List<String> awaited = known.stream().map(MemberInfo::raftAddress).toList();
+            return new Step.Wait(String.join(", ", awaited) + NO_CLUSTER + ", so this server is waiting");
         }
         known.add(own);
         requireOneLedger(known);
@@ -118,12 +122,48 @@ public final class BootstrapPlanner {
                 .orElseThrow());
     }
 
+    static String awaiting(String founder) {
+        return "waiting for " + founder + " to form the cluster";
+    }
+
+    /**
+     * A peer without a group may have been wiped, and be on its way into a cluster that the founder does not know. So each must
+     * say that it waits for the founder, or that it joins one of these servers. Release 0.1 says nothing.
+     */
+    static void requireAwaited(MemberInfo founder, List<MemberInfo> peers) throws IOException {
+        List<String> founders = new ArrayList<>(List.of(founder.raftAddress()));
+        peers.forEach(peer -> founders.add(peer.raftAddress()));
+        for (MemberInfo peer : peers) {
+            String says = peer.details().problem();
+            String[] joins =
+                    says.substring(0, Math.max(0, says.indexOf(NO_CLUSTER))).split(", ", -1);
+            boolean waits = says.startsWith(awaiting(founder.nodeId())) || founders.containsAll(List.of(joins));
+            if (!waits && !peer.details().equals(MemberInfo.Details.UNKNOWN)) {
+                throw new IOException("waiting for " + peer.nodeId() + " to agree to a new cluster; its health says"
+                        + " what it waits for" + IF_MOVED);
+            }
+        }
+    }
+
+    /** Each of two histories may have acknowledged writes that the other lacks, so only the operator may give one up. */
+    public static void requireOneHistory(MemberInfo founder, LifecycleRunner.Replica ledger, List<MemberInfo> nodes)
+            throws IOException {
+        for (MemberInfo node : nodes) {
+            if (node.blocks() > 0 && !ledger.hasHeadOf(node)) {
+                throw new IOException(founder.nodeId() + " and " + node.nodeId() + " hold two histories of ledger "
+                        + founder.ledgerId() + ", so no cluster forms. Stop both. 'blockdb-cli cluster compare' lists"
+                        + " their writes, and 'cluster choose --other' gives one history up");
+            }
+        }
+    }
+
     private static FormerLog.End former(MemberInfo node) {
         return Objects.requireNonNull(node.details().former());
     }
 
     private static void requireOneLedger(List<MemberInfo> nodes) throws IOException {
         TreeSet<String> ledgers = new TreeSet<>();
+        TreeSet<String> ids = new TreeSet<>();
         TreeSet<String> names = new TreeSet<>();
         for (MemberInfo node : nodes) {
             if (!names.add(node.nodeId())) {
@@ -131,14 +171,11 @@ public final class BootstrapPlanner {
                         "two nodes of this cluster are called '" + node.nodeId() + "'; give each its own --cluster-id");
             }
             if (!node.ledgerId().isEmpty()) {
+                ids.add(node.ledgerId());
                 ledgers.add(node.ledgerId() + " on " + node.nodeId());
             }
         }
-        long different = ledgers.stream()
-                .map(text -> text.substring(0, text.indexOf(' ')))
-                .distinct()
-                .count();
-        if (different > 1) {
+        if (ids.size() > 1) {
             throw new IOException("these nodes hold different ledgers: " + String.join(", ", ledgers)
                     + ". Keep one, and start the others with an empty data directory");
         }

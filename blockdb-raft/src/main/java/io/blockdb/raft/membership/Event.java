@@ -12,8 +12,7 @@ sealed interface Event {
      * @param voters how many members the replica's own list has
      * @param listed whether it is one of them
      */
-    record Observed(MemberState.Phase phase, int voters, boolean listed, boolean hasLeader, long nanos)
-            implements Event {}
+    record Observed(MemberState stored, int voters, boolean listed, boolean hasLeader, long nanos) implements Event {}
 
     /** @param maySearch whether the server has peers, or may form a cluster without any */
     record NotInvited(boolean maySearch) implements Event {}

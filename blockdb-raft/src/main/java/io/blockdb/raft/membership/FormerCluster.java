@@ -19,11 +19,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -97,14 +99,19 @@ public final class FormerCluster {
 
     /** The servers that take part in any cluster of a ledger: those of a list, and the members that they know. */
     public static List<MemberInfo> ask(MemberCalls calls, MemberList members, List<String> except) {
+        return ask(calls, members.addresses(), except, members.ledgerId()::equals);
+    }
+
+    private static List<MemberInfo> ask(
+            MemberCalls calls, List<String> first, List<String> except, Predicate<String> ledger) {
         List<MemberInfo> running = new ArrayList<>();
         Set<String> asked = new HashSet<>(except);
-        Deque<String> left = new ArrayDeque<>(members.addresses());
+        Deque<String> left = new ArrayDeque<>(first);
         for (String address; (address = left.poll()) != null; ) {
             try {
                 MemberInfo server = asked.add(address) ? calls.info(address, ANSWER_MILLIS) : null;
                 if (server != null
-                        && server.ledgerId().equals(members.ledgerId())
+                        && ledger.test(server.ledgerId())
                         && !server.role().isEmpty()) {
                     running.add(server);
                     server.details().voters().forEach(voter -> left.add(voter.raftAddress()));
@@ -116,45 +123,36 @@ public final class FormerCluster {
         return running;
     }
 
-    /** A member that has moved may give up its votes and logs only if each of its groups works without it. */
-    static void requireLeaders(MemberCalls calls, MemberConfig config, String formerAddress, List<Path> logs)
+    /**
+     * A member may give up its votes and logs only if each of its groups works without it. Names one that does not, or returns null.
+     *
+     * @param counts whether the group of a log may rely on the leader of the second group
+     */
+    static @Nullable String findLeaderless(
+            MemberCalls calls, MemberConfig config, List<Path> logs, BiPredicate<UUID, UUID> counts)
             throws IOException {
         List<RaftGroupId> left =
                 new ArrayList<>(logs.stream().map(LogFiles::groupOf).toList());
         long begin = config.clock().nanos();
-        do {
-            Set<String> servers = withTheirMembers(calls, config.peers());
-            left.removeIf(group -> servers.stream().anyMatch(server -> knowsLeader(calls, server, group)));
-            if (left.isEmpty()) {
-                return;
+        while (!left.isEmpty()) {
+            for (MemberInfo server : ask(calls, config.peers(), List.of(config.raftAddress()), ledger -> true)) {
+                left.removeIf(group -> knowsLeader(calls, server.raftAddress(), group, counts));
+            }
+            if (left.isEmpty() || config.peers().isEmpty() || config.clock().nanos() - begin > LEADERS_NANOS) {
+                break;
             }
             calls.pause(RETRY_MILLIS);
-        } while (!config.peers().isEmpty() && config.clock().nanos() - begin < LEADERS_NANOS);
-        throw new IOException("this member has moved from " + formerAddress + " to " + config.raftAddress()
-                + ", and without it " + GroupIds.name(GroupIds.shardOf(left.get(0))) + " has no leader that answers."
-                + " Start the other members first, name one with --join, or start this one under its former address."
-                + " To move all members, see 'blockdb-cli cluster recover --help'");
-    }
-
-    private static Set<String> withTheirMembers(MemberCalls calls, List<String> peers) {
-        Set<String> servers = new LinkedHashSet<>(peers);
-        for (String address : peers) {
-            try {
-                MemberInfo peer = calls.info(address, MemberCalls.ANSWER_MILLIS);
-                peer.details().voters().forEach(voter -> servers.add(voter.raftAddress()));
-            } catch (IOException e) {
-                LOG.debug("{} does not answer", address, e);
-            }
         }
-        return servers;
+        return left.isEmpty() ? null : GroupIds.name(GroupIds.shardOf(left.get(0)));
     }
 
-    private static boolean knowsLeader(MemberCalls calls, String address, RaftGroupId group) {
+    private static boolean knowsLeader(
+            MemberCalls calls, String address, RaftGroupId group, BiPredicate<UUID, UUID> counts) {
         MemberCalls ofShard = calls.ofShard(GroupIds.shardOf(group));
         try {
             String leader = ofShard.info(address, MemberCalls.ANSWER_MILLIS).leader();
             return !leader.isEmpty()
-                    && group.getUuid().equals(ofShard.confirm(leader).group());
+                    && counts.test(group.getUuid(), ofShard.confirm(leader).group());
         } catch (IOException e) {
             LOG.debug("{} knows no leader of {}", address, group, e);
             return false;

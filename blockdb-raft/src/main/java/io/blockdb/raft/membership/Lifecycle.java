@@ -6,7 +6,16 @@ import io.blockdb.raft.membership.Action.Mark;
 import io.blockdb.raft.membership.Action.Request;
 import io.blockdb.raft.membership.Action.Unmark;
 import io.blockdb.raft.membership.BootstrapPlanner.Step;
-import io.blockdb.raft.membership.MemberState.Phase;
+import io.blockdb.raft.membership.MemberState.CatchingUp;
+import io.blockdb.raft.membership.MemberState.Copying;
+import io.blockdb.raft.membership.MemberState.Forming;
+import io.blockdb.raft.membership.MemberState.Joining;
+import io.blockdb.raft.membership.MemberState.Leaving;
+import io.blockdb.raft.membership.MemberState.Recovering;
+import io.blockdb.raft.membership.MemberState.Removed;
+import io.blockdb.raft.membership.MemberState.Searching;
+import io.blockdb.raft.membership.MemberState.Serving;
+import io.blockdb.raft.membership.MemberState.Stopped;
 import io.blockdb.raft.membership.RaftDirectory.Marker;
 import java.io.IOException;
 import java.util.List;
@@ -19,6 +28,7 @@ import java.util.concurrent.TimeUnit;
  */
 record Lifecycle(String nodeId, int shard, int founders) {
     private static final String BEHIND = "catching up with the cluster";
+    private static final String NO_LEADER = "waiting for a leader";
     private static final String WAS_REMOVED = "this server was removed from the cluster";
 
     /** After so long without a leader, a member asks whether it was removed. */
@@ -44,24 +54,20 @@ record Lifecycle(String nodeId, int shard, int founders) {
         return new Transition(List.of(), state, List.of());
     }
 
-    private static Transition to(Phase phase, String waitingFor) {
-        return to(new MemberState(phase, waitingFor, 0));
-    }
-
     Transition step(MemberState state, Event event) {
         if (event instanceof Event.Stopped stopped) {
-            return to(Phase.STOPPED, stopped.reason());
-        } else if (state.phase() == Phase.STOPPED) {
+            return to(new Stopped(stopped.reason()));
+        } else if (state instanceof Stopped) {
             return to(state);
         } else if (event instanceof Event.Failed failed) {
-            return failed(state, failed.cause());
-        } else if (state.phase() == Phase.LEAVING) {
-            return to(Phase.REMOVED, WAS_REMOVED)
+            IOException cause = failed.cause();
+            return waitFor(
+                    state, cause instanceof OutcomeUnknownException ? BEHIND : String.valueOf(cause.getMessage()));
+        } else if (state instanceof Leaving) {
+            return to(new Removed(WAS_REMOVED))
                     .after(Command.LEAVE_GROUP, Command.DELETE_LOG, new Unmark(Marker.REPLACING), Command.FORGET_KEYS);
         } else if (event instanceof Event.Excluded) {
-            return to(Phase.LEAVING, WAS_REMOVED)
-                    .after(new Mark(Marker.REMOVED))
-                    .then(Request.OBSERVE);
+            return to(new Leaving(WAS_REMOVED)).after(new Mark(Marker.REMOVED)).then(Request.OBSERVE);
         } else if (event instanceof Event.Observed seen) {
             return observed(state, seen);
         } else if (event instanceof Event.NotInvited uninvited) {
@@ -69,96 +75,115 @@ record Lifecycle(String nodeId, int shard, int founders) {
         } else if (event instanceof Event.Planned planned) {
             return follow(state, planned.step());
         } else if (event instanceof Event.Founded) {
-            return to(Phase.FORMING, state.waitingFor())
+            return to(new Forming(state.waitingFor()))
                     .after(Command.RECORD_ID, new Mark(Marker.FORMING), Command.FORM_GROUP)
                     .then(Request.OBSERVE);
         } else if (event instanceof Event.Copied copied) {
-            return enter(state, copied);
+            return enter(copied);
         } else if (event instanceof Event.Added) {
-            return catchUp(BEHIND);
+            return catchUp(BEHIND, "");
         }
-        return serve(((Event.CaughtUp) event).nanos())
+        return to(new Serving(((Event.CaughtUp) event).nanos(), ""))
                 .after(new Unmark(Marker.FORMING), new Unmark(Marker.REMOVED), Command.FORGET_INVITATION)
                 .then(Command.BEGIN_SERVING);
     }
 
     private Transition observed(MemberState state, Event.Observed seen) {
-        Transition same = to(seen.phase(), state.waitingFor());
-        return switch (seen.phase()) {
-            case SEARCHING, RECOVERING, REMOVED -> same.then(Request.ASK_INVITER);
-            case FORMING -> awaitMajority(seen);
-            case JOINING -> same.then(Command.LEAD_IF_ALONE, Command.FIND_LEADER, Request.ASK_TO_BE_ADDED);
-            case CATCHING_UP -> catchUp(seen.hasLeader() ? BEHIND : "waiting for a leader");
-            case SERVING -> watchLeader(state, seen);
-            case COPYING, LEAVING, STOPPED -> throw new IllegalArgumentException("no marker means " + seen.phase());
-        };
+        if (state instanceof Serving serving) {
+            return watchLeader(serving, seen);
+        } else if (seen.stored() instanceof Forming) {
+            return awaitMajority(seen);
+        } else if (seen.stored() instanceof Joining) {
+            return to(state instanceof Joining ? state : seen.stored())
+                    .then(Command.LEAD_IF_ALONE, Command.FIND_LEADER, Request.ASK_TO_BE_ADDED);
+        } else if (seen.stored() instanceof CatchingUp) {
+            return catchUp(seen.hasLeader() ? BEHIND : NO_LEADER, advice(seen));
+        }
+        return to(seen.stored()).then(Request.ASK_INVITER);
     }
 
-    private static Transition failed(MemberState state, IOException cause) {
-        String reason = cause instanceof OutcomeUnknownException ? BEHIND : String.valueOf(cause.getMessage());
-        return switch (state.phase()) {
-            case SERVING -> to(state);
-            case JOINING -> to(Phase.JOINING, "waiting to be added to the cluster: " + reason);
-            case CATCHING_UP -> to(Phase.CATCHING_UP, reason).then(Request.ASK_IF_REMOVED);
-            default -> to(state.phase(), reason);
-        };
+    /**
+     * A server cannot tell members that are down from members that have removed it and then left. In that case no member knows
+     * it any more, so only the operator can name one.
+     */
+    private String advice(Event.Observed seen) {
+        boolean follows = seen.listed() && (seen.hasLeader() || seen.voters() == 1);
+        return follows || shard > 0 ? "" : BootstrapPlanner.IF_MOVED;
+    }
+
+    /** Stays in a phase, for another reason. */
+    private static Transition waitFor(MemberState state, String reason) {
+        if (state instanceof Searching) {
+            return to(new Searching(reason));
+        } else if (state instanceof Recovering) {
+            return to(new Recovering(reason));
+        } else if (state instanceof Forming) {
+            return to(new Forming(reason));
+        } else if (state instanceof Copying) {
+            return to(new Copying(reason));
+        } else if (state instanceof Joining) {
+            return to(new Joining(reason));
+        } else if (state instanceof CatchingUp behind) {
+            return to(new CatchingUp(reason, behind.advice())).then(Request.ASK_IF_REMOVED);
+        } else if (state instanceof Leaving) {
+            return to(new Leaving(reason));
+        }
+        return to(state instanceof Removed ? new Removed(reason) : state);
     }
 
     private Transition search(MemberState state, boolean maySearch) {
-        String reason;
         if (shard > 0) {
-            reason = "waiting for the cluster to assign shard " + shard + " to this member";
-        } else if (state.phase() == Phase.REMOVED) {
-            reason = WAS_REMOVED + "; 'cluster add' takes it back. If another server has replaced it, stop this one"
-                    + " and delete its directory";
+            return waitFor(state, "waiting for the cluster to assign shard " + shard + " to this member");
+        } else if (state instanceof Removed) {
+            return waitFor(
+                    state,
+                    WAS_REMOVED + "; 'cluster add' takes it back. If another server has replaced it, stop this one"
+                            + " and delete its directory");
         } else if (!maySearch) {
-            reason = "this data directory belongs to a member of a cluster, and the server does not know the other"
-                    + " members: start it with --peers or --join";
-        } else {
-            return to(state).then(Request.ASK_PEERS);
+            return waitFor(
+                    state,
+                    "this data directory belongs to a member of a cluster, and the server does not know the other"
+                            + " members: start it with --peers or --join");
         }
-        return to(state.phase(), reason);
+        return to(state).then(Request.ASK_PEERS);
     }
 
     private Transition follow(MemberState state, Step plan) {
         if (plan instanceof Step.Join join) {
-            return to(Phase.COPYING, "joining the cluster of " + join.member().nodeId())
+            return to(new Copying("joining the cluster of " + join.member().nodeId()))
                     .then(new Action.Copy(join.member()));
         } else if (plan instanceof Step.Replay replay) {
             String node = replay.node().nodeId();
-            Transition waiting = to(state.phase(), "waiting for " + node + " to apply its log of the former cluster");
+            Transition waiting = waitFor(state, "waiting for " + node + " to apply its log of the former cluster");
             return node.equals(nodeId) ? waiting.then(Command.REPLAY_FORMER_LOG) : waiting;
         } else if (plan instanceof Step.Form form) {
             String node = form.node().nodeId();
             return node.equals(nodeId)
                     ? to(state).after(new Mark(Marker.FORMING)).then(Request.INITIALIZE_LEDGER)
-                    : to(state.phase(), "waiting for " + node + " to form the cluster")
-                            .then(Command.ASSIST_FOUNDER);
+                    : waitFor(state, BootstrapPlanner.awaiting(node)).then(Command.ASSIST_FOUNDER);
         }
-        return to(state.phase(), ((Step.Wait) plan).reason());
+        return waitFor(state, ((Step.Wait) plan).reason());
     }
 
     private Transition awaitMajority(Event.Observed seen) {
         if (seen.voters() == 0) {
             // Ratis stores the first list of members only after the first election.
-            return to(
-                    Phase.FORMING,
-                    "this server was interrupted while it formed the cluster. Stop all servers, run"
-                            + " 'cluster recover' on each data directory (with --alone if there is only one), and start them");
+            return to(new Forming("this server was interrupted while it formed the cluster. Stop all servers, run"
+                    + " 'cluster recover' on each data directory (with --alone if there is only one), and start them"));
         } else if (founders == 1) {
-            return catchUp(BEHIND); // The marker stays until that list is stored.
+            return catchUp(BEHIND, ""); // The marker stays until that list is stored.
         } else if (2 * seen.voters() > founders) {
-            return to(Phase.CATCHING_UP, BEHIND)
+            return to(new CatchingUp(BEHIND, ""))
                     .after(new Unmark(Marker.FORMING))
                     .then(Request.OBSERVE);
         }
         String count = seen.voters() + " of " + founders + " servers have";
-        return to(Phase.FORMING, "waiting until a majority has joined the cluster: " + count)
+        return to(new Forming("waiting until a majority has joined the cluster: " + count + advice(seen)))
                 .then(seen.voters() == 1 && seen.listed() ? Command.LEAD_IF_ALONE : Request.ASK_IF_REMOVED);
     }
 
-    private static Transition enter(MemberState state, Event.Copied copied) {
-        return to(Phase.JOINING, state.waitingFor())
+    private static Transition enter(Event.Copied copied) {
+        return to(new Joining(""))
                 .after(
                         new Action.RecordPoint(copied.group(), copied.point()),
                         Command.DELETE_LOG,
@@ -171,26 +196,22 @@ record Lifecycle(String nodeId, int shard, int founders) {
                 .then(Request.ASK_TO_BE_ADDED);
     }
 
-    private static Transition catchUp(String reason) {
-        return to(Phase.CATCHING_UP, reason)
+    private static Transition catchUp(String reason, String advice) {
+        return to(new CatchingUp(reason, advice))
                 .after(new Unmark(Marker.ENTERING), new Unmark(Marker.REPLACING))
                 .then(Command.LEAD_IF_ALONE, Request.CATCH_UP);
-    }
-
-    private static Transition serve(long leaderSeen) {
-        return to(new MemberState(Phase.SERVING, "", leaderSeen));
     }
 
     /**
      * A member that was cut off when it was removed finds out here. One that has started during its removal has no election
      * timer, so it never misses the leader.
      */
-    private static Transition watchLeader(MemberState state, Event.Observed seen) {
+    private Transition watchLeader(Serving state, Event.Observed seen) {
         if (seen.hasLeader() && seen.listed()) {
-            return serve(seen.nanos());
+            return to(new Serving(seen.nanos(), ""));
         }
         return seen.nanos() - state.leaderSeen() > LEADERLESS_NANOS
-                ? serve(seen.nanos()).then(Request.ASK_IF_REMOVED)
+                ? to(new Serving(seen.nanos(), NO_LEADER + advice(seen))).then(Request.ASK_IF_REMOVED)
                 : to(state);
     }
 }

@@ -12,13 +12,13 @@ import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.membership.BootstrapPlanner.Step;
 import io.blockdb.raft.membership.Lifecycle.Transition;
-import io.blockdb.raft.membership.MemberState.Phase;
 import io.blockdb.raft.membership.RaftDirectory.Marker;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroup;
@@ -45,7 +45,7 @@ public final class LifecycleRunner {
     private final int shard;
     private final Lifecycle lifecycle;
 
-    private volatile MemberState state = new MemberState(Phase.SEARCHING, "starting", 0);
+    private volatile MemberState state = new MemberState.Searching("starting");
 
     /** Raft address of a member that has asked this server to join. It is no event, because it must not wait for one. */
     private volatile @Nullable String invitation;
@@ -68,6 +68,9 @@ public final class LifecycleRunner {
         void assist() throws IOException;
 
         long nextGeneration();
+
+        /** Whether the ledger has the newest block of a server, which has at least one block and no more than this one. */
+        boolean hasHeadOf(MemberInfo server) throws IOException;
 
         /** @throws MemberRefusedException unless the ledger is the beginning of a member's */
         void requireBeginningOf(MemberInfo member) throws IOException;
@@ -104,7 +107,7 @@ public final class LifecycleRunner {
     }
 
     public boolean serves() {
-        return state.phase() == Phase.SERVING;
+        return state instanceof MemberState.Serving;
     }
 
     /** Raft addresses of all other servers that this one knows. */
@@ -126,29 +129,28 @@ public final class LifecycleRunner {
     public void round() {
         MemberState before = state;
         Transition last = new Transition(List.of(), before, List.of(Action.Request.OBSERVE));
-        for (boolean failed = false; last != null && state.phase() != Phase.STOPPED; ) {
-            Phase phase = last.state().phase();
+        for (boolean failed = false; last != null && !(state instanceof MemberState.Stopped); ) {
+            MemberState from = last.state();
             try {
                 Event result = null;
                 for (Action action : last.then()) {
-                    result = state.phase() == phase ? perform(action) : null;
+                    result = state.equals(from) ? perform(action) : null;
                 }
-                last = result == null ? null : applyIn(phase, result);
+                last = result == null ? null : applyIn(from, result);
             } catch (IOException e) {
-                LOG.trace("{} fails while it is {}", config.nodeId(), phase, e);
-                last = failed ? null : failIn(phase, e);
+                LOG.trace("{} fails in {}", config.nodeId(), from, e);
+                last = failed ? null : failIn(from, e);
                 failed = true;
             }
         }
-        MemberState now = state;
-        if (now.phase() != Phase.SERVING && now.phase() != Phase.STOPPED && !now.equals(before)) {
-            LOG.atLevel(reasons).log("{}: {}", config.nodeId(), now.waitingFor());
+        if (!serves() && !(state instanceof MemberState.Stopped) && !state.equals(before)) {
+            LOG.atLevel(reasons).log("{}: {}", config.nodeId(), state.waitingFor());
         }
     }
 
-    /** The result of an action is void if another thread has changed the phase meanwhile. */
-    private synchronized @Nullable Transition applyIn(Phase phase, Event event) throws IOException {
-        if (state.phase() != phase) {
+    /** The result of an action is void if another thread has changed the state meanwhile. */
+    private synchronized @Nullable Transition applyIn(MemberState from, Event event) throws IOException {
+        if (!state.equals(from)) {
             return null;
         }
         Transition next = lifecycle.step(state, event);
@@ -159,8 +161,8 @@ public final class LifecycleRunner {
         return next;
     }
 
-    private synchronized @Nullable Transition failIn(Phase phase, IOException cause) {
-        if (state.phase() != phase) {
+    private synchronized @Nullable Transition failIn(MemberState from, IOException cause) {
+        if (!state.equals(from)) {
             return null;
         }
         Transition next = lifecycle.step(state, new Event.Failed(cause));
@@ -176,7 +178,7 @@ public final class LifecycleRunner {
     /** Forms the group of a shard alone, unless this replica has one. The others join it. */
     public synchronized void form() throws IOException {
         if (group.id() == null) {
-            applyIn(state.phase(), new Event.Founded());
+            applyIn(state, new Event.Founded());
         }
     }
 
@@ -193,8 +195,10 @@ public final class LifecycleRunner {
         invitation = null;
         synchronized (this) {
             if (group.id() != null) {
-                applyIn(state.phase(), new Event.Excluded());
-                applyIn(Phase.LEAVING, new Event.Excluded());
+                applyIn(state, new Event.Excluded());
+                if (state instanceof MemberState.Leaving) {
+                    applyIn(state, new Event.Excluded());
+                }
             }
         }
     }
@@ -273,9 +277,9 @@ public final class LifecycleRunner {
     private Event observe() throws IOException {
         boolean inGroup = group.id() != null;
         int voters = group.peers().size();
-        Phase phase = serves() ? Phase.SERVING : files.phase(shard, inGroup, voters > 0);
+        MemberState stored = serves() ? state : files.state(shard, inGroup, voters > 0, state.waitingFor());
         long now = config.clock().nanos();
-        return new Event.Observed(phase, voters, group.listsSelf(), group.leader() != null, now);
+        return new Event.Observed(stored, voters, group.listsSelf(), group.leader() != null, now);
     }
 
     private Event askInviter() throws IOException {
@@ -307,6 +311,11 @@ public final class LifecycleRunner {
             replica.watch(FormerCluster.addresses(files.disk, config.directory()).stream()
                     .filter(address -> !founders.contains(address))
                     .toList());
+        }
+        if (step instanceof Step.Form form && form.node().equals(own)) {
+            List<MemberInfo> others = answers.stream().filter(Objects::nonNull).toList();
+            BootstrapPlanner.requireOneHistory(own, replica, others);
+            BootstrapPlanner.requireAwaited(own, others);
         }
         return new Event.Planned(step);
     }

@@ -343,6 +343,7 @@ public final class Membership {
             throw new IOException("the leader does not reach '" + change.nodeId() + "' at " + change.raftAddress()
                     + "; check that address, and open its port for the members");
         }
+        requireStillAsking(info);
         admit(info);
         GroupMembers members = before;
         for (RaftPeer voter : before.voters()) {
@@ -360,6 +361,19 @@ public final class Membership {
             }
         }
         group.setMembers(members, members.withVoter(newcomer));
+    }
+
+    /**
+     * A request may arrive after its sender has joined and was removed or replaced. A server that knows no members has never
+     * joined. Any other must say that it still asks, unless its release says nothing.
+     */
+    private static void requireStillAsking(MemberInfo server) throws IOException {
+        boolean asks = server.members().isEmpty()
+                || server.details().problem().startsWith(MemberState.Joining.ASKS)
+                || server.details().equals(MemberInfo.Details.UNKNOWN);
+        if (server.group() == null || !asks) {
+            throw new IOException("'" + server.nodeId() + "' does not ask to be added now");
+        }
     }
 
     /** The servers that form a cluster join one after the other, so any of them may run an older release. */

@@ -10,9 +10,9 @@ import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.log.Generation;
 import io.blockdb.raft.log.LogCopies;
 import io.blockdb.raft.log.LogFiles;
-import io.blockdb.raft.membership.MemberState.Phase;
 import io.blockdb.raft.recovery.ForkRecords;
 import io.blockdb.raft.recovery.GenerationFile;
 import io.blockdb.raft.recovery.PeerFile;
@@ -23,6 +23,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
@@ -114,22 +115,24 @@ public final class RaftDirectory {
     // ---- Markers
 
     /**
-     * The phase in which a replica goes on. A marker that does not fit is stale, because a crash can come between a marker and
+     * The state in which a replica goes on. A marker that does not fit is stale, because a crash can come between a marker and
      * its step. Also, releases up to 0.3.0 keep {@code REMOVED} until a member that was taken back serves. So only the leader
      * can say whether a replica with a log was removed.
      *
      * @param inGroup whether Ratis has its log
      * @param knowsMembers whether that log has a list of members. The first releases wrote no {@code ENTERING}
+     * @param reason what the replica has last waited for
      */
-    Phase phase(int shard, boolean inGroup, boolean knowsMembers) throws IOException {
+    MemberState state(int shard, boolean inGroup, boolean knowsMembers, String reason) throws IOException {
         if (!inGroup && has(shard, Marker.REMOVED)) {
-            return Phase.REMOVED;
+            return new MemberState.Removed(reason);
         } else if (!inGroup) {
-            return has(0, Marker.RECOVERING) ? Phase.RECOVERING : Phase.SEARCHING;
+            return has(0, Marker.RECOVERING) ? new MemberState.Recovering(reason) : new MemberState.Searching(reason);
         } else if (has(shard, Marker.FORMING)) {
-            return Phase.FORMING;
+            return new MemberState.Forming(reason);
         }
-        return !knowsMembers || has(shard, Marker.ENTERING) ? Phase.JOINING : Phase.CATCHING_UP;
+        boolean added = knowsMembers && !has(shard, Marker.ENTERING);
+        return added ? new MemberState.CatchingUp(reason, "") : new MemberState.Joining("");
     }
 
     private Path path(int shard, Marker marker) {
@@ -227,7 +230,14 @@ public final class RaftDirectory {
             if (known.raftAddress().isEmpty() || known.raftAddress().equals(config.raftAddress())) {
                 return known;
             }
-            FormerCluster.requireLeaders(calls, config, known.raftAddress(), logs);
+            String group = FormerCluster.findLeaderless(calls, config, logs, UUID::equals);
+            if (group != null) {
+                throw new IOException(
+                        "this member has moved from " + known.raftAddress() + " to " + config.raftAddress()
+                                + ", and without it " + group + " has no leader that answers."
+                                + " Start the other members first, name one with --join, or start this one under its former address."
+                                + " To move all members, see 'blockdb-cli cluster recover --help'");
+            }
             copiesOf(0).setAside(groups);
             LOG.info("this member has moved from {} to {}, and joins again", known.raftAddress(), config.raftAddress());
         }
@@ -264,13 +274,14 @@ public final class RaftDirectory {
             chosen.write(disk, directory);
             return;
         }
-        boolean hasLogs = !LogFiles.all(disk, groups).isEmpty();
+        List<Path> logs = LogFiles.all(disk, groups);
         if (asked == Recovery.REJOIN) {
+            requireDispensable(logs.isEmpty() ? copiesOf(0).allFormer() : logs);
             copiesOf(0).giveUpFormer();
-            if (hasLogs) {
+            if (!logs.isEmpty()) {
                 copiesOf(0).setAside(groups);
             }
-        } else if (hasLogs) {
+        } else if (!logs.isEmpty()) {
             copiesOf(0).setAsideAsFormer(groups);
         }
         List<Path> replicas = new ArrayList<>(LogCopies.list(disk, directory, "shard-"));
@@ -291,6 +302,18 @@ public final class RaftDirectory {
         byte[] word = DurableFile.read(disk, path(0, Marker.RECOVER)).getBytes(UTF_8);
         DurableFile.replace(disk, path(0, Marker.RECOVERING), word);
         unmark(0, Marker.RECOVER);
+    }
+
+    /** A log may have the only copy of an acknowledged write, unless its group or a successor has a leader without it. */
+    private void requireDispensable(List<Path> logs) throws IOException {
+        boolean lost = has(0, Marker.SUPERSEDED);
+        String group = FormerCluster.findLeaderless(
+                calls, config, logs, (own, led) -> lost || Generation.of(led) >= Generation.of(own));
+        if (group != null) {
+            throw new IOException("this member keeps its Raft log, because without it " + group
+                    + " has no leader that answers. Start the other members first, or name one with --join."
+                    + " If they are no majority, stop them, and recover all members without --rejoin");
+        }
     }
 
     /** Whether this server only ever joins a cluster. */

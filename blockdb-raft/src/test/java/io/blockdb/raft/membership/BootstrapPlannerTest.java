@@ -18,6 +18,10 @@ class BootstrapPlannerTest {
     private static final List<String> ADDRESSES = List.of("first:1", "second:1");
 
     private static MemberInfo node(String id, UUID group, String ledger, long blocks) {
+        return node(id, group, ledger, blocks, MemberInfo.Details.UNKNOWN);
+    }
+
+    private static MemberInfo node(String id, UUID group, String ledger, long blocks, MemberInfo.Details details) {
         return new MemberInfo(
                 id,
                 id + ":1",
@@ -33,7 +37,7 @@ class BootstrapPlannerTest {
                 0,
                 false,
                 0,
-                MemberInfo.Details.UNKNOWN,
+                details,
                 List.of(),
                 MemberInfo.UNSAID_LEVEL,
                 MemberInfo.ServerState.UNKNOWN,
@@ -86,6 +90,26 @@ class BootstrapPlannerTest {
     @Test
     void aNodeThatJoinsNeverForms() throws IOException {
         assertTrue(wait(decide(empty("a"), true, empty("b"), empty("c"))).contains("does not belong to a cluster yet"));
+    }
+
+    private static void formBeside(String problem) throws IOException {
+        MemberInfo.Details details = new MemberInfo.Details("b~1", problem, true, true, List.of(), -1, 0, 0, -1, null);
+        BootstrapPlanner.requireAwaited(empty("a"), List.of(node("b", null, "", 0, details), empty("c")));
+    }
+
+    @Test
+    void theWordsOfReleasedServersAreUnderstood() throws IOException {
+        formBeside("waiting for a to form the cluster");
+        formBeside("c:1 does not belong to a cluster yet");
+        formBeside("a:1, c:1 does not belong to a cluster yet, so this server is waiting");
+        for (String other : List.of(
+                "starting",
+                "waiting for d to form the cluster",
+                "joining the cluster of d",
+                "d:1 does not belong to a cluster yet")) {
+            assertThrows(IOException.class, () -> formBeside(other), other);
+        }
+        assertEquals("waiting to be added to the cluster: why", new MemberState.Joining("why").waitingFor());
     }
 
     @Test

@@ -10,7 +10,6 @@ import io.blockdb.db.Options;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.raft.group.MemberConfig;
-import io.blockdb.raft.membership.MemberState.Phase;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,23 +45,23 @@ final class RaftDirectoryTest {
 
     @ParameterizedTest
     @CsvSource({
-        "FORMING, SEARCHING",
-        "FORMING REPLACING PEER.tmp, SEARCHING",
-        "id ENTERING FORMING FETCHING, SEARCHING",
-        "id REMOVED, REMOVED",
-        "id REMOVED ENTERING FORMING RECOVERING=together, REMOVED",
-        "id RECOVERING=alone FORMING, RECOVERING",
-        "id log FORMING RECOVERING=chosen, FORMING",
-        "id log ENTERING REPLACING, JOINING",
-        "id log ENTERING REMOVED, JOINING",
-        "id log REMOVED, CATCHING_UP",
-        "id log REPLACING FETCHING RECOVERING=rejoin ENTERING.tmp, CATCHING_UP"
+        "FORMING, searching",
+        "FORMING REPLACING PEER.tmp, searching",
+        "id ENTERING FORMING FETCHING, searching",
+        "id REMOVED, removed",
+        "id REMOVED ENTERING FORMING RECOVERING=together, removed",
+        "id RECOVERING=alone FORMING, recovering",
+        "id log FORMING RECOVERING=chosen, forming",
+        "id log ENTERING REPLACING, joining",
+        "id log ENTERING REMOVED, joining",
+        "id log REMOVED, catching_up",
+        "id log REPLACING FETCHING RECOVERING=rejoin ENTERING.tmp, catching_up"
     })
-    void staleMarkersStart(String files, Phase expected) throws IOException {
+    void staleMarkersStart(String files, String expected) throws IOException {
         RaftDirectory directory = with(files);
         directory.open(0);
         boolean hasLog = files.contains("log");
-        assertEquals(expected, directory.phase(0, hasLog, hasLog));
+        assertEquals(expected, directory.state(0, hasLog, hasLog, "").phase());
         assertEquals(hasLog, directory.peerId().equals(ID), "only a server with its log keeps its id");
     }
 

@@ -57,15 +57,7 @@ final class Invariants {
     void formed(Server founder) {
         world.trace(founder, "forms a group");
         require(cluster == null, "a second cluster forms without a recovery");
-        Ledger chosen = founder.machine.ledger;
-        // Of two histories, a recovery takes the longer. The server with the other one keeps it, and asks for a choice.
-        if (!acknowledged.contains(chosen)
-                && world.machines.stream().anyMatch(each -> each.ledger.contains(acknowledged))) {
-            while (!chosen.contains(acknowledged)) {
-                acknowledged = acknowledged.withoutLast();
-            }
-        }
-        require(chosen.contains(acknowledged), "a cluster forms without an acknowledged write");
+        require(founder.machine.ledger.contains(acknowledged), "a cluster forms without an acknowledged write");
         cluster = founder.group.id();
     }
 
@@ -82,6 +74,11 @@ final class Invariants {
     void acknowledged(Ledger ledger) {
         require(ledger.contains(acknowledged), "a leader lacks an acknowledged write");
         acknowledged = ledger;
+    }
+
+    /** What an operator learns from {@code cluster compare}. */
+    boolean hasAllWrites(Machine machine) throws IOException {
+        return machine.holds(acknowledged);
     }
 
     void check() throws IOException {
@@ -140,9 +137,6 @@ final class Invariants {
 
     void added(Server server, GroupMembers before) {
         Machine machine = server.machine;
-        if (world.lateDeliveries > 0) {
-            return; // A leader cannot know that a request is older than the removal.
-        }
         require(!served.contains(machine), "a removed member comes back by itself");
         require(!replacing.contains(machine) || before.find(machine.name) != null, "a replacement undoes a removal");
     }

@@ -67,7 +67,7 @@ final class Machine {
 
     /** What an operator reads in its health, or on its console. */
     String message() {
-        if (serves()) {
+        if (serves() && server.lifecycle.state().waitingFor().isEmpty()) {
             return server.group.leader() == null ? Server.NO_LEADER : "";
         }
         return runs() ? server.lifecycle.state().waitingFor() : refusal;

@@ -77,6 +77,12 @@ final class ModelReplica implements LifecycleRunner.Replica {
         return server.world.nextNumber();
     }
 
+    /** The hash of a block is the whole ledger up to it. */
+    @Override
+    public boolean hasHeadOf(MemberInfo other) {
+        return machine.ledger.contains(new Ledger(other.lastHash()));
+    }
+
     @Override
     public void requireBeginningOf(MemberInfo member) throws IOException {
         Ledger other = server.calls.call(member.raftAddress(), source -> source.machine.ledger);

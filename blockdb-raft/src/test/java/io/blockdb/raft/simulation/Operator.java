@@ -71,7 +71,7 @@ final class Operator {
         return String.valueOf(nextName++);
     }
 
-    private Machine install(String name) {
+    Machine install(String name) {
         Machine machine = new Machine(world, name);
         world.machines.add(machine);
         return machine;
@@ -123,7 +123,6 @@ final class Operator {
                 if (!machine.peers.contains(member.address)) {
                     joinThrough(member, machine);
                 }
-                world.machines.stream().filter(this::knowsOnlyEmptyServers).forEach(each -> joinThrough(member, each));
             }
             case MOVE -> {
                 joinThrough(member, machine);
@@ -162,16 +161,7 @@ final class Operator {
         world.invariants.forgiveLosses();
     }
 
-    /** A server outside the group whose peers are all wiped cannot know that the cluster goes on elsewhere. */
-    private boolean knowsOnlyEmptyServers(Machine machine) {
-        return !machine.serves()
-                && !machine.join
-                && world.machines.stream()
-                        .filter(each -> !each.equals(machine) && machine.peers.contains(each.address))
-                        .allMatch(each -> each.ledger.size() == 0);
-    }
-
-    private static void joinThrough(Machine member, Machine machine) {
+    static void joinThrough(Machine member, Machine machine) {
         machine.stop();
         machine.peers = List.of(member.address);
         machine.join = true;
@@ -194,7 +184,7 @@ final class Operator {
         machine.logs("groups").forEach(log -> destroyed.add(log.number()));
     }
 
-    private void wipe(Machine machine) throws IOException {
+    void wipe(Machine machine) throws IOException {
         destroyLogs(machine);
         machine.disk = new MemoryFileSystem();
         machine.ledger = Ledger.EMPTY;
@@ -207,7 +197,7 @@ final class Operator {
     }
 
     /** As {@code cluster recover}, which refuses the directory of a server that was never a member. */
-    private void request(Machine machine, Recovery recovery) throws IOException {
+    void request(Machine machine, Recovery recovery) throws IOException {
         machine.stop();
         if (machine.disk.exists(PEER)) {
             byte[] word = (recovery.name().toLowerCase(Locale.ROOT) + "\n").getBytes(UTF_8);
@@ -254,7 +244,7 @@ final class Operator {
     }
 
     /** Follows the three steps of the manual, with one directory for each name. */
-    private void recover(boolean moves) throws IOException {
+    void recover(boolean moves) throws IOException {
         Set<String> names = new HashSet<>();
         for (Machine machine : List.copyOf(world.machines)) {
             if (!names.add(machine.name)) {
@@ -333,6 +323,10 @@ final class Operator {
             recover(false);
             return true;
         }
+        if (machine.message().contains("hold two histories")) {
+            keepOneHistory();
+            return true;
+        }
         if (machine.message().contains("under its former address") && !copies.contains(machine)) {
             machine.address = PeerFile.read(machine.disk, Machine.DATA).raftAddress();
             return true;
@@ -340,11 +334,22 @@ final class Operator {
         return false;
     }
 
-    private boolean cure(Machine machine, Machine leader) throws IOException {
-        if (cannotLearnOfItsRemoval(machine)) {
-            discard(machine); // The manual says to stop a removed server.
-            return true;
+    /** Keeps the longest ledger that has the writes of the clients. */
+    private void keepOneHistory() throws IOException {
+        Ledger kept = Ledger.EMPTY;
+        for (Machine machine : world.machines) {
+            if (world.invariants.hasAllWrites(machine) && machine.ledger.size() > kept.size()) {
+                kept = machine.ledger;
+            }
         }
+        for (Machine machine : world.machines) {
+            if (!kept.contains(machine.ledger)) {
+                chooseOther(machine);
+            }
+        }
+    }
+
+    private boolean cure(Machine machine, Machine leader) throws IOException {
         String message = machine.message();
         Invariants.require(
                 !machine.serves() || !message.isEmpty() || world.invariants.isVoter(machine.server),
@@ -374,17 +379,6 @@ final class Operator {
             return false;
         }
         return true;
-    }
-
-    /** All members that it knows have left or moved since. */
-    private boolean cannotLearnOfItsRemoval(Machine machine) {
-        Server server = machine.server;
-        return machine.runs()
-                && !server.group.peers().isEmpty()
-                && !world.invariants.isVoter(server)
-                && server.lifecycle.others().stream()
-                        .map(address -> world.reach(server, address))
-                        .noneMatch(other -> other != null && world.invariants.isVoter(other));
     }
 
     /** A recovery cures almost anything. So it counts only if the operator has caused the loss. */

@@ -13,7 +13,6 @@ import io.blockdb.raft.group.MembershipChange;
 import io.blockdb.raft.group.PeerDirectory;
 import io.blockdb.raft.membership.LifecycleRunner;
 import io.blockdb.raft.membership.MemberState;
-import io.blockdb.raft.membership.MemberState.Phase;
 import io.blockdb.raft.membership.Membership;
 import io.blockdb.raft.membership.RaftDirectory;
 import java.io.IOException;
@@ -103,7 +102,7 @@ final class Server {
     }
 
     boolean takesPart() {
-        return alive && group.id() != null && lifecycle.state().phase() != Phase.STOPPED;
+        return alive && group.id() != null && !(lifecycle.state() instanceof MemberState.Stopped);
     }
 
     /** Does nothing while the round before waits further up the stack. */
@@ -116,7 +115,7 @@ final class Server {
         lifecycle.round();
         MemberState after = lifecycle.state();
         if (alive && !after.waitingFor().equals(before.waitingFor())) {
-            world.trace(this, after.phase(), after.waitingFor());
+            world.trace(this, after);
         }
         if (alive && lifecycle.serves()) {
             world.attempt(replica::recordMembers);
@@ -170,7 +169,7 @@ final class Server {
                 ids.toString(),
                 machine.ledger.id(),
                 machine.ledger.size(),
-                "",
+                machine.ledger.blocks(),
                 world.micros,
                 false,
                 0,

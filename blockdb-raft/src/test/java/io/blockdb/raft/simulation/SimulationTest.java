@@ -123,7 +123,7 @@ final class SimulationTest {
         world.letAllAct();
         world.operator.perform(Task.RESTORE_BACKUP, world.machines.get(0));
         run(world, "a restore", world.operator::settle);
-        assertTrue(world.story().contains("STOPPED the cluster of this ledger still works"), world::story);
+        assertTrue(world.story().contains("Stopped[waitingFor=the cluster of this ledger still works"), world::story);
     }
 
     private static World formed() {

@@ -24,9 +24,6 @@ final class World {
     final Operator operator = new Operator(this);
     long micros;
 
-    /** How many late messages are being handled now. */
-    int lateDeliveries;
-
     /** If it is positive, a server crashes at that place from now. */
     long placesUntilCrash;
 
@@ -158,9 +155,7 @@ final class World {
         lateMessages.add(() -> {
             if (receiver.alive) {
                 trace(receiver, "gets a late message");
-                lateDeliveries++;
                 attempt(() -> message.handle(receiver));
-                lateDeliveries--;
             }
         });
     }

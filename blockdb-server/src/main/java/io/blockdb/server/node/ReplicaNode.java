@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -162,9 +161,11 @@ abstract class ReplicaNode extends LocalNode {
                     "this member cannot apply writes now and keeps trying: " + delay.getMessage());
         }
         if (held.leaderId().isEmpty()) {
+            String waiting = held.state().waitingFor();
             return new NodeStatus(
                     NodeStatus.State.READ_ONLY,
-                    "the cluster has no leader now: a majority of its members must reach each other");
+                    "the cluster has no leader now: a majority of its members must reach each other"
+                            + (waiting.isEmpty() ? "" : ". This server is " + waiting));
         }
         String refusal = held.writeRefusal();
         if (!refusal.isEmpty()) {
@@ -200,7 +201,7 @@ abstract class ReplicaNode extends LocalNode {
                 config.get(ClusterSettings.NAME),
                 nodeId(),
                 state(self),
-                held.phase().name().toLowerCase(Locale.ROOT),
+                held.state().phase(),
                 self.term(),
                 self.leaderId(),
                 members.stream().map(each -> member(held, each, longest, now)).toList(),

@@ -8,6 +8,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.BlockAppender;
+import io.blockdb.db.duty.WriteThrottle;
 import io.blockdb.db.rules.DeletedKeys;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.state.EntryCounter;
@@ -175,6 +176,16 @@ public final class Engine {
     /** Whether {@link #requireWhole} returns normally. */
     public boolean isWhole() {
         return state.isWhole();
+    }
+
+    /** Slows the writes that this database proposes. It never delays {@link #apply}. */
+    public WriteThrottle throttle() {
+        return state.throttle();
+    }
+
+    /** For how many milliseconds {@link #apply} has been waiting for a flush or a compaction; -1 if it does not wait. */
+    public long indexWaitMillis() {
+        return state.index().writeStalls().waitingMillis();
     }
 
     /** Number of blocks that readers see. */

@@ -4,15 +4,19 @@ import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.KeyHolder;
 import io.blockdb.proof.SigningKey;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -112,6 +116,49 @@ class SignerTest {
     private static void assertRefused(String part, Executable work) {
         String message = assertThrows(CannotSignException.class, work).getMessage();
         assertTrue(message.contains(part), message);
+    }
+
+    private static long behind(BlockDb db, String duty) {
+        return db.duties().stream()
+                .filter(each -> each.name().equals(duty))
+                .findAny()
+                .orElseThrow()
+                .behind();
+    }
+
+    @Test
+    void theWorkThatWritersWaitForGoesOnWhileTheSignerHangs() throws Exception {
+        TableName table = TableName.of("events");
+        try (BlockDb db = open(outside.withCheckpointIntervalMillis(3_600_000))) {
+            db.createTable(table, TablePolicy.VERSIONED, false);
+            db.provedTables().set(table, true, "");
+            Checkpoint before = db.checkpoint();
+            byte[] key = {1};
+            db.put(table, key, key);
+            service.gate = new CompletableFuture<>();
+            FutureTask<?> proof = new FutureTask<>(() -> db.provedTables().prove(StateQuestion.key(table, key), 1));
+            try {
+                new Thread(proof).start();
+                await("the signer hangs", () -> service.gate.getNumberOfDependents() > 0);
+                byte[] value = new byte[1 << 20];
+                Seed.random().nextBytes(value);
+                for (int i = 0; i < 70; i++) {
+                    value[0]++;
+                    db.put(table, key, value);
+                }
+                await(
+                        "nothing is behind",
+                        () -> db.engine().throttle().pressure() == 0
+                                && behind(db, "proofs") == 0
+                                && behind(db, "read_back") < 48 << 20);
+                assertFalse(proof.isDone());
+                assertEquals(before, db.newestCheckpoint());
+            } finally {
+                service.gate.complete(true);
+            }
+            proof.get();
+            assertNotNull(db.receipt(table, key), "a receipt is not put off");
+        }
     }
 
     /** Rotates, and checks that the old key vouches for the new one, which then signs. */

@@ -224,7 +224,7 @@ class SigningTest {
     @Test
     void receiptsAndCloseDoNotWaitLong() throws IOException, ProofException {
         Options large = options.withSegmentSize(128 << 20).withCheckpointIntervalMillis(3_600_000);
-        try (BlockDb db = open(large)) {
+        try (BlockDb db = open(large.withCheckpointIntervalMillis(0))) { // Nothing is read back in the background.
             putVeryMuch(db);
         }
         try (BlockDb db = open(large)) {

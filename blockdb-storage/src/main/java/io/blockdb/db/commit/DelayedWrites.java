@@ -1,6 +1,7 @@
 package io.blockdb.db.commit;
 
 import io.blockdb.base.DaemonThreads;
+import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.WriteThrottle;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -55,7 +56,9 @@ final class DelayedWrites {
 
     private void awaitTurn() {
         for (long delay; !releaser.isShutdown() && (delay = throttle.delayNanos()) > 0; ) {
+            long begin = Duty.MACHINE.nanos();
             LockSupport.parkNanos(this, Math.min(delay, RECHECK_NANOS));
+            throttle.delayed(Duty.MACHINE.nanos() - begin);
         }
     }
 

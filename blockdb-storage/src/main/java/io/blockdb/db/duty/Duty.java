@@ -36,7 +36,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Duty {
     private static final Logger LOG = LoggerFactory.getLogger(Duty.class);
-    private static final Environment.Clock MACHINE = Environment.system().clock();
+
+    /** The clock of all background work. */
+    public static final Environment.Clock MACHINE = Environment.system().clock();
 
     private static final int FAILURES_TO_TELL = 2;
     private static final int ERROR_LENGTH_MAX = 1000;
@@ -406,6 +408,11 @@ public final class Duty {
     /** Why the last step has failed; null if it has not. */
     public synchronized @Nullable String failure() {
         return failures > 0 ? error : null;
+    }
+
+    /** Whether the duty is off, cancelled, paused or stopped, or its last step has failed. */
+    synchronized boolean isBlocked() {
+        return isCancelled() || (state != State.IDLE && state != State.WORKING);
     }
 
     /** Whether at least the last two steps have failed. */

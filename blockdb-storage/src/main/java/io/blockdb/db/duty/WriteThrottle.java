@@ -3,6 +3,7 @@ package io.blockdb.db.duty;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.io.Environment;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,12 +37,16 @@ public final class WriteThrottle {
     private final Map<String, DoubleSupplier> sources = new ConcurrentSkipListMap<>();
     private final AtomicLong tokens = new AtomicLong(BURST_BYTES);
 
+    private final AtomicLong delayedNanos = new AtomicLong();
+
+    private volatile DoubleSupplier peers = () -> 0;
+
     @GuardedBy("this")
     private long filledAt;
 
     /** Uses the machine's clock, for the same reason as a {@link Duty}. */
     public WriteThrottle() {
-        this(Environment.system().clock());
+        this(Duty.MACHINE);
     }
 
     WriteThrottle(Environment.Clock clock) {
@@ -52,6 +57,28 @@ public final class WriteThrottle {
     /** Sets the source with this name. Writers ask it, so it must be quick and must not wait for background work. */
     public void setSource(String name, DoubleSupplier pressure) {
         sources.put(name, pressure);
+    }
+
+    /** Sets the pressure of a cluster's other members. It is no part of {@link #pressure}, which they ask for in turn. */
+    public void setPeers(DoubleSupplier pressure) {
+        peers = pressure;
+    }
+
+    /** The pressure of each source, by its name. */
+    public Map<String, Double> pressures() {
+        Map<String, Double> all = new TreeMap<>();
+        sources.forEach((name, source) -> all.put(name, source.getAsDouble()));
+        return all;
+    }
+
+    /** Counts a time during which writes have waited. */
+    public void delayed(long nanos) {
+        delayedNanos.addAndGet(nanos);
+    }
+
+    /** For how long at least one write has waited, since the database was opened. */
+    public double delayedSeconds() {
+        return delayedNanos.get() / 1e9;
     }
 
     /** The highest pressure of all sources. */
@@ -65,7 +92,7 @@ public final class WriteThrottle {
 
     /** How long the next write must wait if the pressure stays as it is; 0 if it may go now. */
     public long delayNanos() {
-        return tokens.get() >= 0 ? 0 : refill(Math.min(pressure(), PRESSURE_MAX));
+        return tokens.get() >= 0 ? 0 : refill(Math.min(Math.max(pressure(), peers.getAsDouble()), PRESSURE_MAX));
     }
 
     /** Counts a write that goes ahead. */

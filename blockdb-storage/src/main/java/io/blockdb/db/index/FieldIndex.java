@@ -42,6 +42,9 @@ public final class FieldIndex implements AutoCloseable {
     /** An index gets no memtable larger than this. */
     private static final long MEMTABLE_MAX = 16 << 20;
 
+    /** Under heavy load, level 0 collects this many files. */
+    private static final int BUSY_LEVEL_0_MAX = 16;
+
     private final Path root;
     private final FieldIndexFiles disk;
     private final boolean readOnly;
@@ -341,6 +344,17 @@ public final class FieldIndex implements AutoCloseable {
     /** How many full memtables wait to be flushed. */
     public int fullMemtables() {
         return index.state().frozen().size();
+    }
+
+    /** Whether the next work is a compaction of level 0 that can wait for more files, and so rewrite level 1 less often. */
+    public boolean canPutOffCompaction() {
+        IndexState now = index.state();
+        IndexVersion current = now.tables().version();
+        Compaction next = picker.pick(current);
+        return now.frozen().isEmpty()
+                && next != null
+                && next.level() == 0
+                && current.level(0).size() < BUSY_LEVEL_0_MAX;
     }
 
     /** Whether another process has changed the files since they were opened. */

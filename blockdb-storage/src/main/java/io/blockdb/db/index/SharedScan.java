@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The other members wait until the window reaches them. So no scan needs more than twice its own time. And each group has
  * less than half as far to go as the one behind it, so all together read at most twice what the slowest needs.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: one thread at a time, except for {@link #hasFailed}.
  *
  * @param <T> identifies a scan from round to round
  */
@@ -28,7 +28,7 @@ public final class SharedScan<T> {
     private final TableScanner scanner;
 
     /** The scans whose last step has failed. Nobody waits for them. */
-    private Set<T> failed = Set.of();
+    private volatile Set<T> failed = Set.of();
 
     /** @param next as {@link TableScanner#next}, for the table and position of the scan */
     public record Scan<T>(T owner, long next) {}
@@ -93,6 +93,11 @@ public final class SharedScan<T> {
         }
         failed = failing;
         return new Round(more, failure);
+    }
+
+    /** Whether the last step of a scan has failed. */
+    public boolean hasFailed(T owner) {
+        return failed.contains(owner);
     }
 
     private int groupEnd(List<Scan<T>> sorted, int first, LedgerPoint goal) {

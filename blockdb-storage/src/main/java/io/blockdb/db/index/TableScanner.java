@@ -71,6 +71,11 @@ public final class TableScanner {
         return nextSpan(table, from).first();
     }
 
+    /** As {@link #next}, but it never searches the index of keys, and so may return less. */
+    public long nextKnown(TableName table, long from) throws IOException {
+        return index.tableSpans().spans(ledger).next(table, from).first();
+    }
+
     /** How many entries of all tables a scan of one table passes, from a sequence to before {@code end}. It reads no block. */
     public long distance(TableName table, long from, long end) throws IOException {
         long entries = 0;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets writers wait while too much of the index waits to be flushed or compacted. This bounds the memory and the number
- * of SSTables that a read must search.
+ * of SSTables that a read must search. It is the last bound: the throttle slows writers long before.
  *
  * <p>Threading: any thread.
  */
@@ -30,6 +30,9 @@ public final class WriteStallController {
 
     @GuardedBy("monitor")
     private @Nullable Throwable flushFailure;
+
+    /** When the present stall began; null if nobody waits. */
+    private volatile @Nullable Long stalledSince;
 
     private volatile long stalls;
     private volatile long stallMicros;
@@ -56,6 +59,7 @@ public final class WriteStallController {
         Throwable refusal;
         synchronized (monitor) {
             stalls++;
+            stalledSince = begin;
             long request = flushRequests + 1;
             flushRequests = request;
             wakeMaintenance.run();
@@ -66,6 +70,7 @@ public final class WriteStallController {
                     interrupted = true;
                 }
             }
+            stalledSince = null;
             stallMicros += (System.nanoTime() - begin) / 1000;
             refusal = hasRoom.getAsBoolean() ? null : flushFailure;
         }
@@ -99,6 +104,12 @@ public final class WriteStallController {
             flushFailure = cause;
             monitor.notifyAll();
         }
+    }
+
+    /** For how many milliseconds the committer has been waiting; -1 if it does not wait. */
+    public long waitingMillis() {
+        Long since = stalledSince;
+        return since == null ? -1 : (System.nanoTime() - since) / 1_000_000;
     }
 
     /** How often a writer had to wait. */

@@ -105,6 +105,7 @@ public final class Components implements Closeable {
         this.scrubber = new Scrubber(directory, options, state, state.duties());
         SystemTableWriter own = writePath::system;
         this.signing = new SigningService(directory, options, state, own, replication, state.duties());
+        state.throttle().setSource("read_back", signing::pressure);
         this.provers = new TableProvers(directory, options, state, signing, own, replication);
         this.erasures =
                 new ErasureOperations(state, directory, options.environment().fileSystem());

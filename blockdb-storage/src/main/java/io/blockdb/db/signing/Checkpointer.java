@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,8 +57,11 @@ final class Checkpointer {
     /** Whether the anchor was read. Guarded by {@link #lock}. */
     private boolean remembered;
 
-    /** Guarded by {@link #lock}; null until the first signature. */
-    private @Nullable ReadBackVerifier readBack;
+    /** Set with {@link #lock} held; null until the first blocks are read back. */
+    private volatile @Nullable ReadBackVerifier readBack;
+
+    /** Held while {@link #readBack} is used, and never while a signer or the cluster is asked. Taken after {@link #lock}. */
+    private final Lock reading = new ReentrantLock(true);
 
     /** The newest signed checkpoint, once the anchor was read. */
     private volatile @Nullable SignedCheckpoint newest;
@@ -455,14 +459,17 @@ final class Checkpointer {
         }
     }
 
-    /** Approximate number of bytes to read back before a checkpoint can cover all writes completed before the call. */
+    /**
+     * Approximate number of bytes to read back before a checkpoint can cover all writes completed before the call.
+     * It is 0 only if one covers them already.
+     */
     long bytesToReadBack() throws IOException {
         LedgerPoint end = requireHead();
         lock.lockForRequest();
         try {
             return covers(remembered ? newest : remembered(keys()), end)
                     ? 0
-                    : readBackBehind(newest).bytesTo(end, options.segmentSize());
+                    : Math.max(1, readBackBehind(newest).bytesTo(end, options.segmentSize()));
         } finally {
             lock.unlock();
         }
@@ -494,12 +501,13 @@ final class Checkpointer {
             keys = keysToSign();
         }
         SigningKeySelector.SelectedKey chosen = choose(keys, blocks, before == null ? null : before.checkpoint());
-        if (ledger.syncedBlocks() < blocks) {
-            open.sync();
-        }
-        ReadBackVerifier checked = readBackBehind(before);
-        if (!checked.advance(blocks, SLICE_BYTES, cache)) {
+        CheckedTree checked = advance(readBackBehind(before), blocks);
+        if (checked == null) {
             return null;
+        }
+        if (checked.blocks() > blocks) {
+            // Somebody else has read further, and these blocks may retire the key.
+            chosen = choose(keys(), checked.blocks(), before == null ? null : before.checkpoint());
         }
         Hash root = checked.root();
         if (replication != null) {
@@ -511,6 +519,49 @@ final class Checkpointer {
         signedHere = signed;
         newest = done;
         return done;
+    }
+
+    /** The blocks that were read back. */
+    private record CheckedTree(long blocks, long entries, Hash root) {}
+
+    /** Syncs the first blocks, and reads a slice of them back. Returns null if some are left. */
+    private @Nullable CheckedTree advance(ReadBackVerifier verifier, long blocks) throws IOException {
+        if (ledger.syncedBlocks() < blocks) {
+            open.sync();
+        }
+        reading.lock();
+        try {
+            return verifier.advance(blocks, SLICE_BYTES, cache)
+                    ? new CheckedTree(verifier.blocks(), verifier.point().entries(), verifier.root())
+                    : null;
+        } finally {
+            reading.unlock();
+        }
+    }
+
+    /** Reads back a slice of the blocks before a point, and signs nothing. Returns whether none is left. */
+    boolean readBackSlice(LedgerPoint end) throws IOException {
+        ReadBackVerifier verifier = readBack;
+        if (verifier == null) {
+            lock.lock();
+            try {
+                SignedCheckpoint before = remembered(keys());
+                if (covers(before, end)) {
+                    return true;
+                }
+                verifier = readBackBehind(before);
+            } finally {
+                lock.unlock();
+            }
+        }
+        return advance(verifier, end.blocks()) != null;
+    }
+
+    /** The end of the blocks that were read back; null if that has not begun. Takes no lock. */
+    @Nullable
+    LedgerPoint readBackEnd() {
+        ReadBackVerifier verifier = readBack;
+        return verifier == null ? null : verifier.point();
     }
 
     private ReadBackVerifier readBackBehind(@Nullable SignedCheckpoint before) throws IOException {

@@ -21,7 +21,7 @@ import java.util.List;
  *
  * <p>Two million entries of 100 bytes in 20,000 blocks take 0.9 s on two cores.
  *
- * <p>Threading: one thread at a time, while others write.
+ * <p>Threading: one thread at a time, while others write. Any thread may call {@link #point} and {@link #bytesTo}.
  */
 final class ReadBackVerifier {
     /** So few blocks are read with a small buffer. */
@@ -33,7 +33,7 @@ final class ReadBackVerifier {
     private final Ledger ledger;
     private final ErasedValues erased;
     private final MerkleTree tree;
-    private LedgerPoint point;
+    private volatile LedgerPoint point;
 
     private ReadBackVerifier(Ledger ledger, ErasedValues erased, MerkleTree tree, LedgerPoint point) {
         this.ledger = ledger;
@@ -65,15 +65,16 @@ final class ReadBackVerifier {
         return tree.size();
     }
 
-    /** Number of entries in these blocks. */
-    long entries() {
-        return point.entries();
+    /** The end of these blocks. */
+    LedgerPoint point() {
+        return point;
     }
 
     /** Approximate number of bytes to read until {@code end} is reached. */
     long bytesTo(LedgerPoint end, long segmentSize) {
-        long segments = end.place().segment() - point.place().segment();
-        return segments * segmentSize + end.place().offset() - point.place().offset();
+        LedgerPoint from = point;
+        long segments = end.place().segment() - from.place().segment();
+        return segments * segmentSize + end.place().offset() - from.place().offset();
     }
 
     /**

@@ -12,6 +12,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.Replication;
 import io.blockdb.db.duty.Duties;
 import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.Lag;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.OpenLedger;
@@ -40,7 +41,7 @@ public final class SigningService {
     /** The most bytes that closing the database reads back. It takes some tenths of a second. */
     static final long CLOSE_BYTES_MAX = 64 << 20;
 
-    /** If the background thread signs, a receipt waits for at most this many bytes to be read back. */
+    /** If the background thread signs, a receipt waits for more bytes to be read back only if that takes seconds. */
     public static final long WAIT_BYTES_MAX = 64 << 20;
 
     private final OpenLedger open;
@@ -52,6 +53,7 @@ public final class SigningService {
     private final ReceiptFactory receipts;
     private final KeyRotator rotator;
     private final Duty duty;
+    private final BackgroundReadBack readBack;
 
     /** Whether the duty signs at an interval. */
     private final boolean periodic;
@@ -81,9 +83,16 @@ public final class SigningService {
             // What an outage has left unsigned does not wait for the next interval.
             duties.add(signer.watch(signer.equals(files.signer()) ? "signer" : "previous_signer", duty::wake));
         }
+        this.readBack = new BackgroundReadBack(open.ledger(), checkpointer, options.segmentSize(), duties);
         if (periodic) {
             duty.start();
+            readBack.start();
         }
+    }
+
+    /** How much the blocks that are not read back yet should slow writers. */
+    public double pressure() {
+        return Lag.pressure(readBack.lag().seconds());
     }
 
     private StepResult signNewBlocks() throws IOException {
@@ -186,7 +195,7 @@ public final class SigningService {
         requireReplication();
         if (periodic) {
             long bytes = checkpointer.bytesToReadBack();
-            if (bytes > WAIT_BYTES_MAX) {
+            if (bytes > WAIT_BYTES_MAX && !readBack.lag().isShort()) {
                 duty.wake();
                 throw new CheckpointPendingException("the checkpoint that covers entry " + sequence + " is being made: "
                         + bytes

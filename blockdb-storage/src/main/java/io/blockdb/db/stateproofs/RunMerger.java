@@ -52,6 +52,8 @@ final class RunMerger {
     /** Merges that have begun before they are due. The result is null if one has failed. */
     private final Map<Span, CompletableFuture<@Nullable SortedRun>> early = new HashMap<>();
 
+    private final MergeProgress progress = new MergeProgress();
+
     private volatile boolean stopped;
 
     /** Tells how many bytes may be written. */
@@ -84,6 +86,7 @@ final class RunMerger {
         long entries = old.entries() + added.size();
         List<SortedRun> runs = make(StateTree.schedule(entries), old, added, known);
         beginEarly(runs, entries);
+        progress.forgetDue(entries);
         return runs;
     }
 
@@ -151,17 +154,15 @@ final class RunMerger {
     private void beginEarly(List<SortedRun> runs, long entries) {
         early.entrySet().removeIf(merge -> {
             // A long step can pass a run without ever needing it.
-            boolean passed =
-                    dueAt(merge.getKey()) <= entries && merge.getValue().isDone();
+            boolean passed = MergeProgress.dueAt(merge.getKey()) <= entries
+                    && merge.getValue().isDone();
             if (passed) {
                 release(merge.getValue());
             }
             return passed;
         });
-        for (long size = 2L * LARGE; size <= entries; size *= 2) {
-            long first = (entries - size) / (2 * size) * (2 * size);
-            Span span = new Span(first, first + size);
-            if (entries < dueAt(span) && !early.containsKey(span)) {
+        for (Span span : MergeProgress.newestSpans(entries)) {
+            if (entries < MergeProgress.dueAt(span) && !early.containsKey(span)) {
                 List<SortedRun> inputs = within(span, runs);
                 CompletableFuture<@Nullable SortedRun> result = new CompletableFuture<>();
                 Thread thread = new Thread(() -> mergeEarly(span, inputs, result), "blockdb-state-merge");
@@ -173,8 +174,9 @@ final class RunMerger {
         }
     }
 
-    private static long dueAt(Span span) {
-        return span.end() + span.size() / 16;
+    /** As {@link MergeProgress#lateSeconds}. Any thread may ask. */
+    double lateSeconds(long merged, long written) {
+        return progress.lateSeconds(merged, written, MergeProgress.now());
     }
 
     private void mergeEarly(Span span, List<SortedRun> inputs, CompletableFuture<@Nullable SortedRun> result) {
@@ -190,6 +192,21 @@ final class RunMerger {
     }
 
     private SortedRun merge(Span span, List<SortedRun> inputs, List<Leaf> added) throws IOException {
+        progress.report(span, 0, MergeProgress.now());
+        try {
+            return writeAndCheck(span, inputs, added);
+        } finally {
+            progress.report(span, 1, MergeProgress.now());
+        }
+    }
+
+    /** @param done from 0 to 1. Writing a run and checking it take about half of the time each */
+    private void pulse(Span span, double done) {
+        checkRunning();
+        progress.report(span, done, MergeProgress.now());
+    }
+
+    private SortedRun writeAndCheck(Span span, List<SortedRun> inputs, List<Leaf> added) throws IOException {
         List<Leaf> sorted = new ArrayList<>(added);
         sorted.sort(BY_POSITION);
         Iterator<Leaf> fresh = sorted.iterator();
@@ -212,7 +229,8 @@ final class RunMerger {
             if (!run.span().equals(span) || run.head().sum() != sum) {
                 throw new RunDamagedException(run + " does not have the records of its inputs", null);
             }
-            RunReader.check(run, this::checkRunning);
+            RunReader.check(
+                    run, offset -> pulse(span, 0.5 + 0.5 * offset / run.head().bytes()));
             return run;
         } catch (IOException | RuntimeException | Error e) {
             run.release();
@@ -234,7 +252,7 @@ final class RunMerger {
             SortedRun.Head head;
             try (WritableFile file = files.create(path)) {
                 head = write(span, sources, (offset, part, length) -> {
-                    checkRunning();
+                    pulse(span, 0.5 * Math.min(bytes, offset + length) / bytes);
                     // Others write to the disk, too, while a large merge runs.
                     if (offset / ROOM_CHECK_BYTES != (offset + length) / ROOM_CHECK_BYTES) {
                         requireRoom(path, Math.max(length, bytes - offset));

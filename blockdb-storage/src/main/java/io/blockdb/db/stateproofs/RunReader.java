@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,10 +51,10 @@ final class RunReader {
         return new RunReader(run, LARGE_WINDOW);
     }
 
-    /** Reads the whole run, and hashes it again. */
-    static void check(SortedRun run, Runnable pulse) throws IOException {
+    /** Reads the whole run, and hashes it again. Now and then, {@code pulse} gets the number of bytes so far. */
+    static void check(SortedRun run, LongConsumer pulse) throws IOException {
         RunReader reader = ofAll(run);
-        RunWriter again = new RunWriter((offset, bytes, length) -> pulse.run());
+        RunWriter again = new RunWriter((offset, bytes, length) -> pulse.accept(offset));
         for (Leaf record; (record = reader.next()) != null; ) {
             again.add(record);
         }

@@ -219,7 +219,7 @@ final class TableAudit {
                 return;
             }
             for (SortedRun run : found.runs()) {
-                RunReader.check(run, () -> {});
+                RunReader.check(run, offset -> {});
             }
         } catch (RunDamagedException e) {
             storedDamage = String.valueOf(e.getMessage());

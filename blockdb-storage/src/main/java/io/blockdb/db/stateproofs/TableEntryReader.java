@@ -10,6 +10,7 @@ import io.blockdb.proof.StateTree;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /**
  * Reads the entries of one table from the ledger, and adds them to a forest. It needs no value, so erasures do not
@@ -39,6 +40,11 @@ record TableEntryReader(TableScanner scanner, TableName table, RunMerger merges)
      * @param known as for {@link RunMerger#grow}
      */
     RunSet step(RunSet old, long blocks, List<SortedRun> known) throws IOException {
+        return step(old, blocks, known, passed -> {});
+    }
+
+    /** @param progress gets the number of the ledger's entries that the step has passed */
+    RunSet step(RunSet old, long blocks, List<SortedRun> known, LongConsumer progress) throws IOException {
         LedgerPoint goal = scanner.pointAt(blocks);
         LedgerPoint point = old.point();
         RunSet runSet = old.retain();
@@ -57,6 +63,7 @@ record TableEntryReader(TableScanner scanner, TableName table, RunMerger merges)
                     added.clear();
                     bytes = 0;
                 }
+                progress.accept(point.entries());
                 TableScanner.Part part = read(point, goal);
                 for (TableEntry entry : part.entries()) {
                     EntryLeaf leaf = entry.checkedLeaf();

@@ -8,6 +8,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Revision;
+import io.blockdb.db.duty.Lag;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.TableScanner;
 import io.blockdb.db.rules.ShardsTable;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +47,7 @@ final class TableProver {
     /** The leader writes a root after this many entries of the ledger. */
     private static final long ROOT_ENTRIES = 100_000;
 
-    /** If the runs lack more entries, a request does not wait for them. */
+    /** If the runs lack more entries, a request waits for them only if that takes seconds. */
     private static final long WAITED_ENTRIES_MAX = 500_000;
 
     private static final long PATIENCE_SECONDS = 10;
@@ -63,6 +65,14 @@ final class TableProver {
     private final RunMerger merger;
     private final ReentrantLock lock = new ReentrantLock(true);
 
+    private final Lag lag;
+
+    /** Held by a request until its confirmation is signed, so that those behind it share that. Taken before the lock. */
+    private final ReentrantLock confirming = new ReentrantLock(true);
+
+    /** The most blocks that a request has needed. */
+    private final AtomicLong neededMax = new AtomicLong();
+
     // Guarded by the lock.
     private final TableRuns runs;
     private final StateRootChecker roots;
@@ -72,6 +82,12 @@ final class TableProver {
 
     /** The last confirmation. It is a user of its runs. Guarded by this object. */
     private @Nullable PageProver served;
+
+    /** Counts the changes of {@link #served}. Guarded by this object. */
+    private long servingEpoch;
+
+    /** Whether the runs wait for the root of another member. */
+    private volatile boolean awaitsRoot;
 
     /** Whether a request was sent away because the runs were far behind. */
     private volatile boolean wanted;
@@ -99,7 +115,9 @@ final class TableProver {
             TableEntryReader entries,
             SigningService signing,
             SystemTableWriter writes,
+            Lag lag,
             Options options) {
+        this.lag = lag;
         this.state = state;
         this.table = entries.table();
         this.signing = signing;
@@ -141,18 +159,22 @@ final class TableProver {
         return unlockAfter(work);
     }
 
-    /** As {@link #locked}, for a request, which must not wait for long. */
-    private <T extends @Nullable Object> T soon(Work<T> work) throws IOException {
+    private void lockSoon(ReentrantLock awaited) throws CheckpointPendingException {
         try {
-            if (!lock.tryLock() && !lock.tryLock(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+            if (!awaited.tryLock() && !awaited.tryLock(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
                 throw pending();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw pending();
         }
+    }
+
+    /** As {@link #locked}, for a request, which must not wait for long. */
+    private <T extends @Nullable Object> T soon(Work<T> work) throws IOException {
+        lockSoon(lock);
         return unlockAfter(() -> {
-            if (runs.lacks() > WAITED_ENTRIES_MAX) {
+            if (runs.lacks() > WAITED_ENTRIES_MAX && !lag.isShort()) {
                 throw pending();
             }
             return work.run();
@@ -209,9 +231,9 @@ final class TableProver {
         return rootSeen ? Math.min(pauseNanos, rootSeenAt + pauseNanos - clock.nanos()) : 0;
     }
 
-    /** Writes the present root, unless another member writes one first. */
-    private void writeRoot(Revision entry) throws IOException {
-        RunSet runSet = runs.reach(state.published().blocks());
+    /** Writes a root of at least this many blocks, unless another member writes one first. */
+    private void writeRoot(Revision entry, long blocks) throws IOException {
+        RunSet runSet = runs.reach(blocks);
         StateRoot previous = StateRootChecker.parse(entry).root();
         if (previous != null && previous.entries() >= runSet.entries()) {
             String problem = roots.problem();
@@ -299,6 +321,7 @@ final class TableProver {
             Revision entry = followReached();
             boolean waited = !advancing;
             advancing = mayAdvance(entry, leads);
+            awaitsRoot = !advancing;
             if (waited || !advancing) {
                 return advancing; // The next round gives it its place in the shared scan.
             }
@@ -316,10 +339,11 @@ final class TableProver {
                 wanted = false;
                 idle = new Idle(entry.sequence(), goal);
             } else if ((wanted || (leads && isDue(entry))) && nanosUntilNextRoot() <= 0) {
-                if (!mayWrite.getAsBoolean()) {
+                // A request that waits for the lock goes first. It probably writes a root itself.
+                if (lock.hasQueuedThreads() || !mayWrite.getAsBoolean()) {
                     return true;
                 }
-                writeRoot(entry);
+                writeRoot(entry, state.published().blocks());
                 wanted = false;
             }
             return false;
@@ -335,7 +359,7 @@ final class TableProver {
             }
             Revision entry = follow();
             if (!isCurrent(blocks)) {
-                writeRoot(entry);
+                writeRoot(entry, state.published().blocks());
             }
             return false;
         });
@@ -348,6 +372,16 @@ final class TableProver {
     /** As {@link TableRuns#reached}. */
     long reached() {
         return runs.reached();
+    }
+
+    /** As a {@link Lag.Position}. */
+    long position() throws IOException {
+        return awaitsRoot ? Long.MAX_VALUE : runs.position();
+    }
+
+    /** As {@link MergeProgress#lateSeconds}. */
+    double mergeLagSeconds() throws IOException {
+        return awaitsRoot ? 0 : runs.mergeLagSeconds();
     }
 
     // ---- Proofs
@@ -388,6 +422,19 @@ final class TableProver {
             served.forest().release();
         }
         served = next;
+        servingEpoch++;
+    }
+
+    private synchronized long servingEpoch() {
+        return servingEpoch;
+    }
+
+    /** Serves a confirmation, unless a newer root, damage or the close has come while it was signed. */
+    private synchronized void serveIfCurrent(PageProver prover, long epoch) {
+        if (epoch == servingEpoch) {
+            RunSet unused = prover.forest().retain();
+            serve(prover);
+        }
     }
 
     /** What an attempt to confirm gives: a confirmation, or how long to wait after a root. */
@@ -405,36 +452,67 @@ final class TableProver {
                         .join();
             }
             long waitedAfter = attempt.sequence;
-            attempt = soon(() -> attempt(needed, waitedAfter));
+            neededMax.accumulateAndGet(needed, Math::max);
+            lockSoon(confirming);
+            try {
+                PageProver shared = served(needed);
+                attempt = shared != null
+                        ? new Attempt(shared, -1, 0)
+                        : soon(() -> attempt(needed, waitedAfter)).run();
+            } finally {
+                confirming.unlock();
+            }
         }
         return attempt.prover;
     }
 
-    /** @param waitedAfter sequence of the root after which the caller has already paused */
-    private Attempt attempt(long needed, long waitedAfter) throws IOException {
+    /**
+     * Does the part of an attempt that needs {@link #lock}, and returns the rest. That may wait for a signer, which must
+     * not hold up the background work.
+     *
+     * @param waitedAfter sequence of the root after which the caller has already paused
+     */
+    private Work<Attempt> attempt(long needed, long waitedAfter) throws IOException {
         Revision entry = follow();
         if (!isCurrent(needed)) {
             long pause = entry.sequence() == waitedAfter ? 0 : nanosUntilNextRoot();
             if (pause > 0) {
-                return new Attempt(null, entry.sequence(), pause);
+                return () -> new Attempt(null, entry.sequence(), pause);
             }
-            writeRoot(entry);
+            // Under heavy load, the request does not also wait for what was written after it came.
+            writeRoot(
+                    entry,
+                    runs.lacks() > RunMerger.LARGE
+                            ? neededMax.get()
+                            : state.published().blocks());
             if (!isCurrent(needed)) {
-                return new Attempt(null, -1, 0);
+                return () -> new Attempt(null, -1, 0);
             }
         }
         PageProver known = served(needed);
-        if (known == null) {
-            long sequence = roots.newestSequence();
-            long blocks = state.published().blocks();
-            StateConfirmation confirmation = new StateConfirmation(sequence, roots.validFor(sequence, blocks));
-            Checkpoint signed = signing.confirm(confirmation, blocks);
-            known = new PageProver(
-                    roots.newestRuns(), signing.receipt(sequence, signed), signed, confirmation.blocks());
-            RunSet unused = known.forest().retain().retain(); // for the caller and for later ones
-            serve(known);
+        if (known != null) {
+            return () -> new Attempt(known, -1, 0);
         }
-        return new Attempt(known, -1, 0);
+        long sequence = roots.newestSequence();
+        long blocks = state.published().blocks();
+        StateConfirmation confirmation = new StateConfirmation(sequence, roots.validFor(sequence, blocks));
+        RunSet forest = roots.newestRuns().retain();
+        long epoch = servingEpoch();
+        return () -> new Attempt(sign(forest, confirmation, blocks, epoch), -1, 0);
+    }
+
+    /** Signs a confirmation, and keeps it for later requests. The caller's use of the runs passes to the result. */
+    private PageProver sign(RunSet forest, StateConfirmation confirmation, long blocks, long epoch) throws IOException {
+        try {
+            Checkpoint signed = signing.confirm(confirmation, blocks);
+            PageProver prover = new PageProver(
+                    forest, signing.receipt(confirmation.sequence(), signed), signed, confirmation.blocks());
+            serveIfCurrent(prover, epoch);
+            return prover;
+        } catch (IOException | RuntimeException | Error e) {
+            forest.release();
+            throw e;
+        }
     }
 
     /**

@@ -10,6 +10,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.Lag;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.RunDirectories;
@@ -49,7 +50,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The proved tables of an open database. They follow the ledger, so a write does nothing for them, and their failures
  * stop only proofs of state. Once a second, a duty moves those that have changed forward in one {@link SharedScan}. It
- * starts when the ledger reaches the level that has proved tables.
+ * starts when the ledger reaches the level that has proved tables. Writers are slowed if it falls seconds behind ({@link Lag}).
  *
  * <p>Threading: any thread.
  */
@@ -85,10 +86,12 @@ public final class TableProvers implements AutoCloseable {
             .check(State.FAILING, this::falseRoot)
             .stoppedByOwner();
 
+    private final Lag lag;
+
     private volatile boolean closed;
 
-    /** The number of entries when the tables were listed. Only for {@link #round}. */
-    private long listed = -1;
+    /** The number of entries when the tables were listed. Only {@link #round} changes it. */
+    private volatile long listed = -1;
 
     /** For each proved table, the sequence of its newest entry in {@code _state} then. Only for {@link #round}. */
     private Map<TableName, Long> proved = Map.of();
@@ -129,12 +132,14 @@ public final class TableProvers implements AutoCloseable {
         this.signing = signing;
         this.writes = writes;
         this.replication = options.readOnly() ? null : replication;
+        this.lag = new Lag(state::entries, this::position, this::mergeLagSeconds, duty);
     }
 
     /** Begins the background work. */
     public void begin() {
         state.duties().add(duty);
         if (replication != null) {
+            state.throttle().setSource("proofs", () -> Lag.pressure(lag.seconds()));
             state.publication().addListener(this::published);
             published();
         }
@@ -183,6 +188,30 @@ public final class TableProvers implements AutoCloseable {
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             throw new IOException("there are no new proofs of table '" + table.table() + "': " + e.getMessage(), e);
         }
+    }
+
+    /** How far the slowest table is, as a {@link Lag.Position}. An entry that may switch a table on is work, too. */
+    private long position() throws IOException {
+        if (state.level() < StateTable.LEVEL) {
+            return Long.MAX_VALUE;
+        }
+        long slowest = state.scanner().nextKnown(SystemTables.STATE, Math.max(0, listed));
+        for (TableProver table : tables.values()) {
+            slowest = Math.min(slowest, scans.hasFailed(table) ? Lag.BLOCKED : table.position());
+        }
+        return slowest;
+    }
+
+    private double mergeLagSeconds() {
+        double seconds = 0;
+        try {
+            for (TableProver table : tables.values()) {
+                seconds = Math.max(seconds, table.mergeLagSeconds());
+            }
+        } catch (IOException e) {
+            LOG.debug("it is not known how late the merges are", e);
+        }
+        return seconds;
     }
 
     /** What the runs of the slowest table lack. A reader does not open them. */
@@ -245,7 +274,7 @@ public final class TableProvers implements AutoCloseable {
             RunFiles files = new RunFiles(options.environment().fileSystem(), directory, name);
             RunMerger merger = new RunMerger(files, () -> memoryBytes(options, tables.size()), state::writableBytes);
             TableEntryReader entries = new TableEntryReader(state.scanner(), name, merger);
-            return new TableProver(state, files, entries, signing, writes, options);
+            return new TableProver(state, files, entries, signing, writes, lag, options);
         });
     }
 

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The newest runs of a proved table, and the ones that the next open continues with.
  *
- * <p>Threading: one thread at a time, except for {@link #reached}.
+ * <p>Threading: one thread at a time, except for {@link #reached}, {@link #position} and {@link #mergeLagSeconds}.
  */
 final class TableRuns {
     private static final Logger LOG = LoggerFactory.getLogger(TableRuns.class);
@@ -30,6 +30,18 @@ final class TableRuns {
     private @Nullable RunSet saved;
     private volatile long reached;
 
+    /** The number of the ledger's entries when the runs were opened or reset. */
+    private long firstBuildEnd;
+
+    /** As {@link #reached}, but after the first build it also moves during a step. */
+    private volatile long passed;
+
+    /** The number of the table's entries in the newest runs. */
+    private volatile long merged;
+
+    /** Which part of the ledger's entries belonged to the table in the last step. */
+    private volatile double share = 1;
+
     TableRuns(LedgerState state, RunFiles files, TableEntryReader entries) {
         this.state = state;
         this.table = entries.table();
@@ -40,6 +52,18 @@ final class TableRuns {
     /** The number of the ledger's entries that the runs have passed. */
     long reached() {
         return reached;
+    }
+
+    /** The table's entries before this sequence are read. */
+    long position() throws IOException {
+        return entries.scanner().nextKnown(table, passed);
+    }
+
+    /** As {@link MergeProgress#lateSeconds}. */
+    double mergeLagSeconds() throws IOException {
+        long known = merged;
+        long unread = Math.max(0, state.entries() - entries.scanner().nextKnown(table, reached));
+        return entries.merges().lateSeconds(known, known + (long) (share * unread));
     }
 
     /** How many entries of the ledger the runs must still pass. */
@@ -53,6 +77,7 @@ final class TableRuns {
     }
 
     private RunSet open() throws IOException {
+        firstBuildEnd = state.entries();
         long blocks = state.published().blocks();
         if (saved == null) {
             try {
@@ -73,13 +98,22 @@ final class TableRuns {
             tip.release();
         }
         tip = next;
+        long distance = next.point().entries() - reached;
+        if (distance > 0 && next.entries() > merged) {
+            share = (double) (next.entries() - merged) / distance;
+        }
         reached = next.point().entries();
+        passed = reached;
+        merged = next.entries();
         return next;
     }
 
     /** Adds a part of what the runs lack of the first blocks. */
     void step(long blocks) throws IOException {
-        moveTo(entries.step(tip(), blocks, List.of()));
+        RunSet before = tip();
+        // The long merges at the end of a first build still belong to it.
+        boolean built = reached >= firstBuildEnd;
+        moveTo(entries.step(before, blocks, List.of(), sequence -> passed = built ? sequence : reached));
         saveIfDue();
     }
 
@@ -159,6 +193,7 @@ final class TableRuns {
 
     /** Begins again with the first block, because the runs are damaged. */
     void reset() throws IOException {
+        firstBuildEnd = state.entries();
         moveTo(RunSet.empty(Ledger.GENESIS));
         if (saved != null) {
             saved.release();

@@ -2,6 +2,7 @@ package io.blockdb.db.find.execution;
 
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.CopyProgress;
+import io.blockdb.db.duty.Lag;
 import io.blockdb.db.index.FieldIndexMemory;
 import io.blockdb.db.index.FieldIndexUpdate;
 import io.blockdb.db.index.SharedScan;
@@ -27,11 +28,12 @@ final class FieldIndexUpdater {
     /** For those who add entries, however long it takes. */
     static final IntConsumer PATIENT = done -> {};
 
-    /** The most entries that a search adds to an index. If the index lacks more, the search reads the table instead. */
+    /** The most entries that a search adds to an index that is being built. With more, the search reads the table instead. */
     private static final long ADDED_BY_SEARCH_MAX = 200_000;
 
     private final LedgerState state;
     private final TableScanner scanner;
+    private final Lag lag;
     private final boolean readOnly;
     private final BooleanSupplier closed;
     private final Runnable wake;
@@ -40,8 +42,9 @@ final class FieldIndexUpdater {
      * @param closed whether the database is being closed
      * @param wake is called when an index has a memtable to flush
      */
-    FieldIndexUpdater(LedgerState state, boolean readOnly, BooleanSupplier closed, Runnable wake) {
+    FieldIndexUpdater(LedgerState state, Lag lag, boolean readOnly, BooleanSupplier closed, Runnable wake) {
         this.state = state;
+        this.lag = lag;
         this.scanner = state.scanner();
         this.readOnly = readOnly;
         this.closed = closed;
@@ -109,7 +112,7 @@ final class FieldIndexUpdater {
     }
 
     boolean isNear(DeclaredIndex index, long entries) throws IOException {
-        return (index.isComplete() && !readOnly) || lacks(index, entries) <= ADDED_BY_SEARCH_MAX;
+        return (index.isComplete() && !readOnly) || lacks(index, entries) <= ADDED_BY_SEARCH_MAX || lag.isShort();
     }
 
     /** Adds all that an index lacks of the first entries. Returns false if it is closed, or a reader has no more memory. */

@@ -9,6 +9,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.Lag;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.erasure.overwrite.ErasureQueue;
 import io.blockdb.db.find.IndexKeys;
@@ -50,7 +51,7 @@ import org.slf4j.LoggerFactory;
  * The declared indexes of an open database. They follow the ledger: a background thread reads what was written and adds
  * it to all of them in one {@link SharedScan}, and a search first adds what it lacks. So writes do nothing for them, and a new index is built in the same way as
  * an old one is kept up to date. Only a write to a table with a unique index waits for that index ({@link
- * UniqueLookup}).
+ * UniqueLookup}). Writers are slowed if the indexes fall seconds behind ({@link Lag}).
  *
  * <p>Threading: any thread. Locks are taken in this order: the commit lock, this object, {@link DeclaredIndex#adding}.
  */
@@ -71,6 +72,9 @@ public final class FieldIndexes implements AutoCloseable {
 
     private static final long FLUSHED_AT_CLOSE_BYTES_MIN = 1 << 20;
 
+    /** The compactions that heavy load has put off run after this time without it. */
+    private static final Duration QUIET = Duration.ofSeconds(1);
+
     private final LedgerState state;
     private final DataDirectory data;
     private final Options options;
@@ -88,6 +92,9 @@ public final class FieldIndexes implements AutoCloseable {
 
     /** The number of entries when the background thread last looked at the indexes. */
     private volatile long advanced;
+
+    /** Until when the load counts as heavy. Only for {@link #advance}. */
+    private long busyUntil = Duty.MACHINE.nanos();
 
     /** All entries of {@code _indexes} with a lower sequence are considered in {@link #declared}. */
     private volatile long known;
@@ -108,6 +115,8 @@ public final class FieldIndexes implements AutoCloseable {
     /** The indexes whose files could not be deleted. They may have parts of values. */
     private final Set<Long> undeleted = ConcurrentHashMap.newKeySet();
 
+    private final Lag lag;
+
     private volatile boolean closed;
 
     public FieldIndexes(DataDirectory directory, Options options, LedgerState state) {
@@ -115,7 +124,8 @@ public final class FieldIndexes implements AutoCloseable {
         this.data = directory;
         this.options = options;
         this.directory = directory.index();
-        this.updater = new FieldIndexUpdater(state, options.readOnly(), () -> closed, this::wake);
+        this.lag = new Lag(state::entries, this::position, duty);
+        this.updater = new FieldIndexUpdater(state, lag, options.readOnly(), () -> closed, this::wake);
         this.scans = new SharedScan<>(state.scanner());
     }
 
@@ -124,6 +134,7 @@ public final class FieldIndexes implements AutoCloseable {
         state.duties().add(duty);
         if (!options.readOnly()) {
             duty.start();
+            state.throttle().setSource("field_indexes", () -> Lag.pressure(lag.seconds()));
             state.publication().addListener(this::published);
         }
         state.index().erasures().begins(state::entries, this::erase);
@@ -153,20 +164,37 @@ public final class FieldIndexes implements AutoCloseable {
 
     private StepResult advance() throws IOException {
         long entries = state.published().entries();
+        long now = Duty.MACHINE.nanos();
+        busyUntil = entries - advanced > BEHIND_MAX ? now + QUIET.toNanos() : busyUntil;
+        boolean busy = now - busyUntil < 0;
         advanced = entries;
         Collection<DeclaredIndex> all = current().values();
         SharedScan.Round round = updater.round(scans, new LinkedHashSet<>(all), entries);
         boolean more = false;
         for (DeclaredIndex each : all) {
-            more |= maintain(each);
+            more |= maintain(each, busy);
         }
-        return StepResult.moreIf(more || round.moreOrThrow());
+        if (more || round.moreOrThrow()) {
+            return StepResult.MORE;
+        }
+        return busy ? StepResult.DONE.nextIn(QUIET) : StepResult.DONE;
     }
 
     /** What the slowest index lacks. A reader has no duty that opens the indexes. */
     private long entriesBehind() throws IOException {
         long entries = state.published().entries();
         return entries - updater.slowest((options.readOnly() ? current() : declared).values(), entries);
+    }
+
+    /** How far the slowest index is, as a {@link Lag.Position}. */
+    private long position() throws IOException {
+        long slowest = Long.MAX_VALUE;
+        for (DeclaredIndex each : declared.values()) {
+            long next = state.scanner()
+                    .nextKnown(each.table(), each.index().reached().entries());
+            slowest = Math.min(slowest, scans.hasFailed(each) ? Lag.BLOCKED : next);
+        }
+        return slowest;
     }
 
     /** Whether a failure says that the files of an index are damaged. */
@@ -177,13 +205,17 @@ public final class FieldIndexes implements AutoCloseable {
     }
 
     /** Flushes or compacts an index that has changed. Returns whether there was something to do. */
-    private boolean maintain(DeclaredIndex index) throws IOException {
+    private boolean maintain(DeclaredIndex index, boolean busy) throws IOException {
         if (!index.takeChanged()) {
             return false;
         }
         try {
             if (updater.unsaved(index) > UNSAVED_MAX) {
                 index.flush();
+            }
+            if (busy && index.index().canPutOffCompaction()) {
+                index.markChanged();
+                return false;
             }
             boolean worked = index.index().maintain();
             if (worked) {

@@ -134,6 +134,12 @@ final class MemberRequestHandler implements MemberService.Handler {
     }
 
     @Override
+    public double pressure() {
+        // The backlog of a member that joins or catches up is not the fault of the present writers.
+        return member.problem().isEmpty() ? member.engine().throttle().pressure() : 0;
+    }
+
+    @Override
     public List<String> keys() throws IOException {
         return keys.held();
     }

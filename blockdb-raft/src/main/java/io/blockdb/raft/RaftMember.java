@@ -28,6 +28,7 @@ import io.blockdb.raft.health.ClockSkewMonitor;
 import io.blockdb.raft.health.DiskMonitor;
 import io.blockdb.raft.health.FastFailover;
 import io.blockdb.raft.health.FaultMonitor;
+import io.blockdb.raft.health.PeerPressure;
 import io.blockdb.raft.health.UnreachableFollowerLogger;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.GroupIds;
@@ -252,7 +253,9 @@ public final class RaftMember implements AutoCloseable {
     }
 
     private BlockDb open() throws IOException {
-        return BlockDb.openMember(config.directory(), options, proposer);
+        BlockDb opened = BlockDb.openMember(config.directory(), options, proposer);
+        opened.engine().throttle().setPeers(new PeerPressure(group, channels, threads.workers)::highest);
+        return opened;
     }
 
     LedgerStateMachine newStateMachine() {

@@ -20,6 +20,7 @@ final class HookedDisk {
 
     private final Environment system = Environment.system();
     private volatile CompletableFuture<?> gate = CompletableFuture.completedFuture(null);
+    private volatile String heldFiles = ".seg";
     private volatile boolean waiting;
 
     private final FileSystem files = (FileSystem) Proxy.newProxyInstance(
@@ -28,7 +29,7 @@ final class HookedDisk {
                 if (pretended != REAL && method.getName().equals("usableSpace")) {
                     return pretended;
                 }
-                if (method.getName().equals("create") && arguments[0].toString().contains(".seg")) {
+                if (method.getName().equals("create") && arguments[0].toString().contains(heldFiles)) {
                     waiting = !gate.isDone();
                     gate.join();
                 }
@@ -48,6 +49,12 @@ final class HookedDisk {
     /** Whoever begins a segment of the ledger waits from now on. */
     void hold() {
         gate = new CompletableFuture<>();
+    }
+
+    /** As {@link #hold()}, for the files with another extension. */
+    void hold(String extension) {
+        heldFiles = extension;
+        hold();
     }
 
     void awaitHeld() {

@@ -76,6 +76,8 @@ public final class MemberService {
     private static final MethodDescriptor<byte[], byte[]> KEYS = Rpc.method(Rpc.MEMBER, "Keys", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> MEET = Rpc.method(Rpc.MEMBER, "Meet", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> APPLIED = Rpc.method(Rpc.MEMBER, "Applied", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> PRESSURE =
+            Rpc.method(Rpc.MEMBER, "Pressure", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> ASK = Rpc.method(Rpc.MEMBER, "Ask", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> BLOCKS =
             Rpc.method(Rpc.MEMBER, "Blocks", MethodType.SERVER_STREAMING);
@@ -96,6 +98,9 @@ public final class MemberService {
 
         /** How far this member has applied the log; the index is -1 before the first entry. */
         AppliedPoint applied();
+
+        /** As {@code WriteThrottle.pressure}. */
+        double pressure();
 
         /** As {@code MemberKeys.held}. */
         List<String> keys() throws IOException;
@@ -233,6 +238,7 @@ public final class MemberService {
                                 request -> handler.meet(GenerationReport.decode("a member", request))
                                         .encode()))
                 .addMethod(APPLIED, unary(workers, request -> handler.applied().encode()))
+                .addMethod(PRESSURE, unary(workers, request -> number(Double.doubleToLongBits(handler.pressure()))))
                 .addMethod(COSIGN, unary(workers, handler::cosign))
                 .addMethod(SIGN, unary(workers, request -> handler.sign(RootReport.decode(request))))
                 .addMethod(ERASED, unary(workers, handler::erased))
@@ -344,6 +350,12 @@ public final class MemberService {
     /** An older release does not answer. */
     public static CompletableFuture<AppliedPoint> applied(Channel member, long timeoutMillis) {
         return start(member, APPLIED, NOTHING, timeoutMillis).thenApply(AppliedPoint::decode);
+    }
+
+    /** An older release does not answer. */
+    public static CompletableFuture<Double> pressure(Channel member, long timeoutMillis) {
+        return start(member, PRESSURE, NOTHING, timeoutMillis)
+                .thenApply(answer -> ByteBuffer.wrap(answer).getDouble());
     }
 
     public static List<String> keys(Channel member, long timeoutMillis) throws IOException {

@@ -26,6 +26,9 @@ final class ReplicationProgress {
     /** A member that needs longer to reach the leader is reported. */
     private static final long BEHIND_MILLIS = 5_000;
 
+    /** A member that waits for its own index is busy, and a restart of Raft would not help. After this time it hangs. */
+    private static final long BUSY_MILLIS_MAX = 60_000;
+
     private static final long ANSWER_MILLIS = 2_000;
 
     private final ReplicationGroup group;
@@ -108,7 +111,8 @@ final class ReplicationProgress {
         AppliedPoint point = applied.get();
         long indexNow = point == null ? -1 : point.index();
         long blocksNow = BlockTransfer.blocks(engine.get());
-        if (indexNow > index || blocksNow > blocks) {
+        long waited = engine.get().indexWaitMillis();
+        if (indexNow > index || blocksNow > blocks || (waited >= 0 && waited < BUSY_MILLIS_MAX)) {
             advancedAt = now;
         }
         index = indexNow;

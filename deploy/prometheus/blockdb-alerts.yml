@@ -187,13 +187,13 @@ groups:
           runbook_url: docs/runbook.md#blockdbslowsync
 
       - alert: BlockDBWriteStalls
-        expr: rate(blockdb_write_stall_seconds_total[5m]) > 0.1
+        expr: rate(blockdb_write_stall_seconds_total[5m]) > 0.1 or rate(blockdb_write_delay_seconds_total[5m]) > 0.1
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: writers wait for the index a tenth of the time"
-          description: "Compaction cannot keep up; see blockdb_compaction_debt_bytes. Larger memtables help with bursts."
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: writers wait for background work a tenth of the time"
+          description: "A duty cannot keep up; see blockdb_write_pressure. Larger memtables help with bursts."
           runbook_url: docs/runbook.md#blockdbwritestalls
 
       - alert: BlockDBServerErrors

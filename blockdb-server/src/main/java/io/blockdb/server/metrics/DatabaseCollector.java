@@ -9,6 +9,7 @@ import io.blockdb.db.PageCacheUse;
 import io.blockdb.db.Stats;
 import io.blockdb.db.Timings;
 import io.blockdb.db.TransactionCounts;
+import io.blockdb.db.duty.WriteThrottle;
 import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.ClusterRole;
 import io.blockdb.server.node.Node;
@@ -105,6 +106,7 @@ final class DatabaseCollector implements MultiCollector {
             ledger(families, stats);
             disk(families, stats.disk());
             index(families, stats);
+            throttle(families, replica);
         }
     }
 
@@ -438,6 +440,24 @@ final class DatabaseCollector implements MultiCollector {
                         "blockdb_write_stall_seconds",
                         "Time that writers waited for the index.",
                         stats.stallMicros() / MICROS_PER_SECOND);
+    }
+
+    private static void throttle(MetricFamilies families, Node replica) {
+        try {
+            WriteThrottle throttle = replica.database().engine().throttle();
+            families.gauges(
+                            "blockdb_write_pressure",
+                            "How much the lag of the duty slows writers, from 0 to 1.",
+                            "duty",
+                            throttle.pressures(),
+                            Double::doubleValue)
+                    .counter(
+                            "blockdb_write_delay_seconds",
+                            "Time during which writes were delayed, so that background work keeps up.",
+                            throttle.delayedSeconds());
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("The delays of writes are unknown: {}", e.toString());
+        }
     }
 
     private static void cache(MetricFamilies families, PageCacheUse cache) {

@@ -55,6 +55,9 @@ public final class Proposer implements Replication {
     /** A larger proposal is worth a round of its own, and is not merged with others. */
     private static final int MERGED_BYTES_MAX = 32 << 10;
 
+    /** The writers of a larger group are not waited for. It is faster to take their next writes while another round runs. */
+    private static final int AWAITED_OPERATIONS_MAX = 64;
+
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final ProposalMerger merger;
@@ -160,10 +163,12 @@ public final class Proposer implements Replication {
         room.acquireUninterruptibly();
         crowded = batches.size() > 1;
         Runnable endTurn = turn;
+        int operations =
+                batches.stream().mapToInt(batch -> batch.operations().size()).sum();
+        int awaited = share < WHOLE_BLOCK / 2 && operations <= AWAITED_OPERATIONS_MAX ? batches.size() : 0;
         long begun = System.nanoTime();
         return propose(understood, share).whenComplete((applied, failure) -> {
-            // After a full group, the next one is likely to be full without these writers.
-            linger.answering(share < WHOLE_BLOCK / 2 ? batches.size() : 0, System.nanoTime() - begun);
+            linger.answering(awaited, System.nanoTime() - begun);
             endTurn.run();
             room.release();
         });

@@ -34,7 +34,7 @@ public record MergedProposal(List<Source> sources, List<Batch> batches) {
     public record Source(long proposer, long number, int batches) {}
 
     /** Merges proposals that were all made for the same term. */
-    public static byte[] encode(long term, List<byte[]> proposals) throws IOException {
+    public static byte[] merge(long term, List<byte[]> proposals) throws IOException {
         ByteWriter sources = new ByteWriter(64);
         ByteWriter batches = new ByteWriter(4096);
         long total = 1;

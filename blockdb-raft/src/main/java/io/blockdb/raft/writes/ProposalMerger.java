@@ -195,7 +195,7 @@ public final class ProposalMerger {
         try {
             SubmitOutcome outcome = log.append(
                     followers,
-                    proposals.size() == 1 ? proposals.get(0) : MergedProposal.encode(first.term(), proposals));
+                    proposals.size() == 1 ? proposals.get(0) : MergedProposal.merge(first.term(), proposals));
             if (outcome != SubmitOutcome.UNKNOWN) {
                 ended(first.proposer(), first.number());
             }

@@ -125,6 +125,7 @@ class DutiesOfDatabaseTest {
             DutyStatus failing = duty(db, "flush");
             assertEquals(State.FAILING, failing.state());
             assertTrue(failing.behind() > 0);
+            assertEquals(0, db.engine().throttle().pressure(), "a refusal is not delayed");
             disk.clearFaults();
             awaitDuty(db, "flush", each -> each.state() == State.IDLE);
             // A report counts before it reads the state, so the first idle one may have an older count.

@@ -257,7 +257,7 @@ public final class LsmIndex implements AutoCloseable {
 
     /** How close writers are to a stall, from 0 to 1. It begins to rise at half of each limit. Takes no lock. */
     public double pressure() {
-        if (failure != null || stopped) {
+        if (failure != null || stopped || room.isFlushFailing()) {
             return 0;
         }
         IndexState now = state;
@@ -322,6 +322,7 @@ public final class LsmIndex implements AutoCloseable {
             List<IndexState.FrozenMemtable> frozen = new ArrayList<>(before.frozen());
             if (flushed != null) {
                 frozen.remove(flushed);
+                room.flushSucceeded();
             }
             state = new IndexState(before.active(), List.copyOf(frozen), sstables.live(version), before.expiries());
             if (memory != null) {

@@ -31,6 +31,8 @@ public final class WriteStallController {
     @GuardedBy("monitor")
     private @Nullable Throwable flushFailure;
 
+    private volatile boolean flushFailing;
+
     /** When the present stall began; null if nobody waits. */
     private volatile @Nullable Long stalledSince;
 
@@ -102,8 +104,18 @@ public final class WriteStallController {
         synchronized (monitor) {
             requestsFailed = requestsBegun;
             flushFailure = cause;
+            flushFailing = true;
             monitor.notifyAll();
         }
+    }
+
+    void flushSucceeded() {
+        flushFailing = false;
+    }
+
+    /** Whether flushing keeps failing. A delay would then only put off the refusal. Takes no lock. */
+    boolean isFlushFailing() {
+        return flushFailing;
     }
 
     /** For how many milliseconds the committer has been waiting; -1 if it does not wait. */

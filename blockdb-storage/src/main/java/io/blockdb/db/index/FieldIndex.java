@@ -43,7 +43,7 @@ public final class FieldIndex implements AutoCloseable {
     private static final long MEMTABLE_MAX = 16 << 20;
 
     /** Under heavy load, level 0 collects this many files. */
-    private static final int BUSY_LEVEL_0_MAX = 16;
+    private static final int BUSY_LEVEL_0_MAX = 24;
 
     private final Path root;
     private final FieldIndexFiles disk;

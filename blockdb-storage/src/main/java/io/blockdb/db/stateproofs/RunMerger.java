@@ -10,8 +10,6 @@ import io.blockdb.proof.StateTree.Span;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -42,8 +40,6 @@ final class RunMerger {
 
     /** A merge measures the free space again after this many bytes. */
     private static final long ROOM_CHECK_BYTES = 1 << 20;
-
-    private static final Comparator<Leaf> BY_POSITION = (a, b) -> Arrays.compareUnsigned(a.position(), b.position());
 
     private final RunFiles files;
     private final LongSupplier memoryBytes;
@@ -207,9 +203,7 @@ final class RunMerger {
     }
 
     private SortedRun writeAndCheck(Span span, List<SortedRun> inputs, List<Leaf> added) throws IOException {
-        List<Leaf> sorted = new ArrayList<>(added);
-        sorted.sort(BY_POSITION);
-        Iterator<Leaf> fresh = sorted.iterator();
+        Iterator<Leaf> fresh = RecordSorter.sorted(added).iterator();
         List<Source> sources = new ArrayList<>(List.of(() -> fresh.hasNext() ? fresh.next() : null));
         long sum = 0;
         long bytes = 0;
@@ -282,7 +276,7 @@ final class RunMerger {
 
     private static SortedRun.Head write(Span span, List<Source> sources, RunWriter.Sink sink) throws IOException {
         record Next(Leaf record, Source source) {}
-        PriorityQueue<Next> queue = new PriorityQueue<>((a, b) -> BY_POSITION.compare(a.record, b.record));
+        PriorityQueue<Next> queue = new PriorityQueue<>((a, b) -> RecordSorter.BY_POSITION.compare(a.record, b.record));
         for (Source source : sources) {
             Leaf first = source.next();
             if (first != null) {

@@ -36,6 +36,21 @@ class RunMergerTest {
     }
 
     @Test
+    void recordsAreSortedWhateverTheirKeysHaveInCommon() {
+        Random random = Seed.random();
+        for (int count = 0; count < 300; count++) {
+            int shared = random.nextInt(12);
+            List<Leaf> records = new ArrayList<>();
+            for (int i = 0; i < count; i++) {
+                byte[] key = new byte[shared + 1 + random.nextInt(12)];
+                key[shared + random.nextInt(key.length - shared)] = (byte) random.nextInt();
+                records.add(new Leaf(StateTree.position(key, 1, i), NONE));
+            }
+            assertEquals(records.stream().sorted(RecordSorter.BY_POSITION).toList(), RecordSorter.sorted(records));
+        }
+    }
+
+    @Test
     void theRootDependsOnlyOnTheEntries() throws IOException {
         Random random = Seed.random();
         MemoryFileSystem files = new MemoryFileSystem();

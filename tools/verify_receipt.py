@@ -198,14 +198,21 @@ def check_text(text: str, what: str) -> None:
 
 
 class NoteKey:
-    """An Ed25519 key with any name. Its type is 1 for a log, and 4 for a witness."""
+    """An Ed25519 key with any name. Its type is 1 for a log, and 4 for a witness.
 
-    def __init__(self, text: str, kind: int) -> None:
+    A policy may also have a key of an unknown type, which signs nothing.
+    """
+
+    def __init__(self, text: str, kind: int, *, allow_unknown: bool = False) -> None:
         match = re.fullmatch(r"([^\s+]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/=]+)", text)
         self.name, self.key_id, encoded = present(
             match, "a verifier key does not have the form name+key_id+base64"
         ).groups()
         typed = canonical_base64(encoded, "verifier key")
+        self.text, self.public_key = text, typed[1:]
+        self.unknown = len(typed) > 0 and typed[0] not in (1, 4)
+        if allow_unknown and self.unknown:
+            return  # Each type defines its own key_id, so this one cannot be checked.
         require(
             len(typed) == 33 and typed[0] == kind, f"a verifier key is not an Ed25519 key of 32 bytes and type {kind}"
         )
@@ -213,7 +220,6 @@ class NoteKey:
             hashlib.sha256(self.name.encode() + b"\n" + typed).hexdigest()[:8] == self.key_id,
             "the key_id of a verifier key does not match the key",
         )
-        self.text, self.public_key = text, typed[1:]
         point = present(point_decode(self.public_key), "a public key is not a point of the curve")
         require(not has_small_order(point), "a public key has small order")
 
@@ -473,9 +479,9 @@ class Policy:
         if kind in ("witness", "group") and words:
             require(words[0] != "none" and words[0] not in known, f"the name '{words[0]}' is taken")
         if kind == "log" and len(words) in (1, 2):
-            self.logs.append(NoteKey(words[0], 1))
+            self.logs.append(NoteKey(words[0], 1, allow_unknown=True))
         elif kind == "witness" and len(words) in (2, 3):
-            key = NoteKey(words[1], 4)
+            key = NoteKey(words[1], 4, allow_unknown=True)
             require(all(key.public_key != each.public_key for each in self.witnesses.values()), "a key is listed twice")
             self.witnesses[words[0]] = key
         elif kind == "group" and len(words) >= 3:
@@ -497,12 +503,16 @@ class Policy:
         """Returns the witnesses that have cosigned, each with its Unix time."""
         text, logged = checkpoint.text.encode(), not self.logs
         for key in self.logs:
-            for line in checkpoint.lines_of(key.name, key.key_id) if key.name == checkpoint.origin else []:
+            if key.unknown or key.name != checkpoint.origin:
+                continue
+            for line in checkpoint.lines_of(key.name, key.key_id):
                 require(self.holds(key.public_key, text, line), f"the signature of key {key.key_id} is invalid")
                 logged = True
         require(logged, "no log of the policy has signed the checkpoint")
         found: dict[str, tuple[str, int]] = {}
         for name, key in self.witnesses.items():
+            if key.unknown:
+                continue
             for line in checkpoint.lines_of(key.name, key.key_id):
                 seconds = int.from_bytes(line[:8], "big")
                 message = b"cosignature/v1\ntime %d\n" % seconds + text
@@ -516,7 +526,11 @@ class Policy:
             if len(met.intersection(members)) >= needed:
                 met.add(name)
         needed, members = present(self.quorum, "the witness policy has no quorum")
-        missing = ", ".join(key.name for name, key in self.witnesses.items() if name not in met)
+        missing = ", ".join(
+            key.name + (" (unknown key type)" if key.unknown else "")
+            for name, key in self.witnesses.items()
+            if name not in met
+        )
         require(
             len(met.intersection(members)) >= needed,
             f"too few witnesses have cosigned the checkpoint; missing: {missing}",

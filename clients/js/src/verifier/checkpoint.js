@@ -71,6 +71,18 @@ async function parseListedKey(text) {
 export const keyText = ({ name, id, bytes }) => `${name}+${id}+${btoa(String.fromCharCode(1, ...bytes))}`;
 
 /**
+ * The parts of a key of any type. `typed` is the type's byte, and then the public key.
+ *
+ * @param {string} text
+ */
+export function splitNoteKey(text) {
+  const parts = /^([^\s+]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/=]+)$/.exec(text);
+  must(parts, `this is not a verifier key, which has the form name+key_id+base64: ${text.slice(0, 100)}`);
+  const [, name, id, encoded] = parts;
+  return { name, id, typed: base64(encoded, "a verifier key") };
+}
+
+/**
  * An Ed25519 key with any name.
  *
  * @param {string} text
@@ -78,10 +90,7 @@ export const keyText = ({ name, id, bytes }) => `${name}+${id}+${btoa(String.fro
  * @returns {Promise<Key>}
  */
 export async function parseNoteKey(text, type) {
-  const parts = /^([^\s+]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/=]+)$/.exec(text);
-  must(parts, `this is not a verifier key, which has the form name+key_id+base64: ${text.slice(0, 100)}`);
-  const [, name, id, encoded] = parts;
-  const typed = base64(encoded, "a verifier key");
+  const { name, id, typed } = splitNoteKey(text);
   must(typed.length === 33 && typed[0] === type, `a verifier key is not an Ed25519 key of 32 bytes and type ${type}`);
   const digest = await sha256(new TextEncoder().encode(name + "\n"), typed);
   must(hex(digest).startsWith(id), "a verifier key was changed: its id does not match");

@@ -1,11 +1,11 @@
 // The cosignatures and the time stamp that a checkpoint may carry. Check the ledger's own signatures first.
 
 import { equal, numberAt } from "./bytes.js";
-import { isSigned, parseNoteKey } from "./checkpoint.js";
+import { isSigned, parseNoteKey, splitNoteKey } from "./checkpoint.js";
 import { must, Refused, reading, Unreadable } from "./refused.js";
 
 /**
- * @typedef {import("./checkpoint.js").Key} Key
+ * @typedef {import("./checkpoint.js").Key & {unknown?: boolean}} Key
  * @typedef {import("./checkpoint.js").Checkpoint} Checkpoint
  * @typedef {{needed: number, members: string[]}} Group
  * @typedef {{logs: Key[], witnesses: Map<string, Key>, groups: Map<string, Group>, quorum?: Group}} Policy
@@ -49,6 +49,20 @@ export async function parsePolicy(text) {
 }
 
 /**
+ * A key of the expected type, or of an unknown one. A key of an unknown type, such as ML-DSA, signs nothing.
+ *
+ * @param {string} text
+ * @param {number} type
+ * @returns {Promise<Key>}
+ */
+async function parsePolicyKey(text, type) {
+  const { name, id, typed } = splitNoteKey(text);
+  // Each type defines its own key_id, so that of an unknown type cannot be checked.
+  const unknown = typed.length > 0 && ![LOG, WITNESS].includes(typed[0]);
+  return unknown ? { name, id, bytes: typed.slice(1), unknown } : await parseNoteKey(text, type);
+}
+
+/**
  * @param {Policy} policy
  * @param {string[]} words
  */
@@ -60,9 +74,9 @@ async function addLine(policy, words) {
     must(name !== "none" && !isKnown(name), `the name '${name}' is taken`);
   }
   if (kind === "log" && [2, 3].includes(words.length)) {
-    policy.logs.push(await parseNoteKey(name, LOG));
+    policy.logs.push(await parsePolicyKey(name, LOG));
   } else if (kind === "witness" && [3, 4].includes(words.length)) {
-    const key = await parseNoteKey(argument, WITNESS);
+    const key = await parsePolicyKey(argument, WITNESS);
     must(![...witnesses.values()].some(({ bytes }) => equal(bytes, key.bytes)), "a key is listed twice");
     witnesses.set(name, key);
   } else if (kind === "group" && members.length > 0) {
@@ -97,7 +111,7 @@ function linesOf(checkpoint, key) {
  */
 export async function checkWitnesses(checkpoint, policy) {
   let logged = policy.logs.length === 0;
-  for (const key of policy.logs.filter(({ name }) => name === checkpoint.origin)) {
+  for (const key of policy.logs.filter(({ name, unknown }) => !unknown && name === checkpoint.origin)) {
     for (const line of linesOf(checkpoint, key)) {
       must(await isSigned(key, checkpoint.text, line), `the signature of key ${key.id} is wrong`);
       logged = true;
@@ -107,7 +121,7 @@ export async function checkWitnesses(checkpoint, policy) {
   /** @type {Map<string, {witness: string, time: Date}>} */
   const found = new Map();
   for (const [name, key] of policy.witnesses) {
-    for (const line of linesOf(checkpoint, key)) {
+    for (const line of key.unknown ? [] : linesOf(checkpoint, key)) {
       const seconds = line.length === 72 ? numberAt(line, 0, 8) : Number.POSITIVE_INFINITY;
       const text = `cosignature/v1\ntime ${seconds}\n${checkpoint.text}`;
       must(
@@ -124,7 +138,9 @@ export async function checkWitnesses(checkpoint, policy) {
       met.add(name);
     }
   }
-  const missing = [...policy.witnesses].filter(([name]) => !met.has(name)).map(([, key]) => key.name);
+  const missing = [...policy.witnesses]
+    .filter(([name]) => !met.has(name))
+    .map(([, key]) => (key.unknown ? `${key.name} (unknown key type)` : key.name));
   must(
     policy.quorum && isMet(policy.quorum),
     `too few witnesses have cosigned the checkpoint; missing: ${missing.join(", ")}`,

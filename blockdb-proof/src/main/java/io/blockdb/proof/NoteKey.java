@@ -37,18 +37,27 @@ public final class NoteKey {
     private final String published;
 
     NoteKey(String name, byte type, byte[] publicKey) {
+        this(name, type, publicKey, keyIdOf(name, type, publicKey));
+    }
+
+    private NoteKey(String name, byte type, byte[] publicKey, String keyId) {
         byte[] typed = ByteBuffer.allocate(1 + publicKey.length)
                 .put(type)
                 .put(publicKey)
                 .array();
-        var digest = Sha256.digest();
-        digest.update((name + "\n").getBytes(UTF_8));
-        digest.update(typed);
         this.name = name;
         this.type = type;
         this.publicKey = publicKey;
-        this.keyId = HexFormat.of().formatHex(Sha256.finish(digest).toBytes(), 0, SignedNote.KEY_ID_LENGTH);
+        this.keyId = keyId;
         this.published = name + "+" + keyId + "+" + CanonicalBase64.encode(typed);
+    }
+
+    private static String keyIdOf(String name, byte type, byte[] publicKey) {
+        var digest = Sha256.digest();
+        digest.update((name + "\n").getBytes(UTF_8));
+        digest.update(type);
+        digest.update(publicKey);
+        return HexFormat.of().formatHex(Sha256.finish(digest).toBytes(), 0, SignedNote.KEY_ID_LENGTH);
     }
 
     /**
@@ -57,7 +66,7 @@ public final class NoteKey {
      * @throws MalformedException if the text is anything else
      */
     public static NoteKey ofLog(String text) throws MalformedException {
-        return parse(text, LOG, "log");
+        return parse(text, LOG, false);
     }
 
     /**
@@ -66,21 +75,36 @@ public final class NoteKey {
      * @throws MalformedException if the text is anything else
      */
     public static NoteKey ofWitness(String text) throws MalformedException {
-        return parse(text, WITNESS, "witness");
+        return parse(text, WITNESS, false);
     }
 
-    private static NoteKey parse(String text, byte type, String owner) throws MalformedException {
+    /** Parses a key of a policy. It has the expected type, or an unknown one. A key of an unknown type signs nothing. */
+    static NoteKey ofPolicy(String text, byte type) throws MalformedException {
+        return parse(text, type, true);
+    }
+
+    private static boolean isKnown(byte type) {
+        return type == LOG || type == WITNESS;
+    }
+
+    private static NoteKey parse(String text, byte type, boolean allowUnknown) throws MalformedException {
+        String owner = type == LOG ? "log" : "witness";
         String[] parts = text.split("\\+", 3);
         byte[] typed = parts.length == 3 && SignedNote.isKeyName(parts[0]) ? CanonicalBase64.decode(parts[2]) : null;
         if (typed == null || typed.length == 0) {
             throw new MalformedException("the key of a " + owner + " is not of the form name+key_id+base64");
+        }
+        byte[] publicKey = Arrays.copyOfRange(typed, 1, typed.length);
+        if (allowUnknown && !isKnown(typed[0]) && parts[1].matches("[0-9a-f]{8}")) {
+            // Each type defines its own key_id, so this one cannot be checked.
+            return new NoteKey(parts[0], typed[0], publicKey, parts[1]);
         }
         String whose = "the key of the " + owner + " '" + parts[0] + "'";
         if (typed[0] != type || typed.length != 1 + Ed25519.KEY_LENGTH) {
             throw new MalformedException(whose + " has the type " + (typed[0] & 0xff) + " and " + (typed.length - 1)
                     + " bytes, expected the type " + type + " and " + Ed25519.KEY_LENGTH + " bytes");
         }
-        NoteKey key = new NoteKey(parts[0], type, Arrays.copyOfRange(typed, 1, typed.length));
+        NoteKey key = new NoteKey(parts[0], type, publicKey);
         String problem = Ed25519.problem(key.publicKey);
         if (problem != null) {
             throw new MalformedException(whose + ": " + problem);
@@ -94,6 +118,10 @@ public final class NoteKey {
     /** The name in its signature lines. */
     public String name() {
         return name;
+    }
+
+    boolean hasKnownType() {
+        return isKnown(type);
     }
 
     String keyId() {
@@ -116,11 +144,14 @@ public final class NoteKey {
     }
 
     /**
-     * The first line of this key in a note, or null if it has none.
+     * The first line of this key in a note, or null if it has none or the type of the key is unknown.
      *
      * @throws ProofException if any line of this key is invalid
      */
     public SignedNote.@Nullable Line lineIn(SignedNote note) throws ProofException {
+        if (!hasKnownType()) {
+            return null;
+        }
         List<SignedNote.Line> own = note.signatures().stream()
                 .filter(line -> line.keyId().equals(keyId) && line.name().equals(name))
                 .toList();

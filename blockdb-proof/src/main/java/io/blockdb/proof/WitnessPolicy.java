@@ -36,6 +36,7 @@ public final class WitnessPolicy {
 
     /**
      * Parses a C2SP tlog-policy, or a plain list: keys of witnesses between white space, which must all have cosigned.
+     * A key of an unknown type, such as ML-DSA, counts as not having signed.
      *
      * @throws MalformedException if the text is neither; the message names the line
      */
@@ -73,7 +74,7 @@ public final class WitnessPolicy {
         String kind = words.get(0);
         int count = words.size();
         if (kind.equals("log") && (count == 2 || count == 3)) {
-            logs.add(NoteKey.ofLog(words.get(1)));
+            logs.add(NoteKey.ofPolicy(words.get(1), NoteKey.LOG));
         } else if (kind.equals("witness") && (count == 3 || count == 4)) {
             addWitness(words.get(1), words.get(2));
         } else if (kind.equals("group") && count >= 4) {
@@ -87,7 +88,7 @@ public final class WitnessPolicy {
     }
 
     private void addWitness(String name, String text) throws MalformedException {
-        NoteKey key = NoteKey.ofWitness(text);
+        NoteKey key = NoteKey.ofPolicy(text, NoteKey.WITNESS);
         if (witnesses.values().stream().anyMatch(key::hasSameHolder)) {
             throw new MalformedException("the key of '" + key.name() + "' is listed twice, and would count twice");
         }
@@ -147,9 +148,10 @@ public final class WitnessPolicy {
         List<String> missing = new ArrayList<>();
         Set<String> met = new HashSet<>();
         for (Map.Entry<String, NoteKey> witness : witnesses.entrySet()) {
-            SignedNote.Line line = witness.getValue().lineIn(note);
+            NoteKey key = witness.getValue();
+            SignedNote.Line line = key.lineIn(note);
             if (line == null) {
-                missing.add(witness.getValue().name());
+                missing.add(key.name() + (key.hasKnownType() ? "" : " (unknown key type)"));
             } else {
                 met.add(witness.getKey());
                 found.add(new Cosignature(line.name(), Instant.ofEpochSecond(NoteKey.seconds(line))));

@@ -135,6 +135,14 @@ class SignedNoteTest {
     }
 
     @Test
+    void onlyAPolicyTakesAKeyOfAnUnknownType() {
+        String unknown = "q+0123abcd+BgAA";
+        assertRefused("missing: a, q (unknown key type)", () -> witnessed(ada.key() + " " + unknown));
+        assertMalformed(() -> NoteKey.ofWitness(unknown));
+        assertMalformed(() -> NoteKey.ofLog(unknown));
+    }
+
+    @Test
     void nothingIsDemandedUnlessItIsAskedFor() {
         assertFalse(Demands.NONE.witnessed());
         assertFalse(Wanted.NOTHING.any());

@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -106,6 +107,7 @@ class DemandsTest {
             key = db.keys().get(0).key();
         }
         quorums(older.signedNote());
+        unknownKeyTypes();
         badPolicies();
         try (StampAuthority authority = new StampAuthority(directory.resolve("authority"))) {
             stamps(authority, older);
@@ -136,6 +138,39 @@ class DemandsTest {
         add("refused", "log " + NoteSigner.ofSubmissions(note.origin(), "x").key() + "\nquorum none", receipt(a));
         add("valid", two, receipt(a, b).replace("\u2014", "?"));
         add("valid", two, receipt(a, b).replace(" ", "\n"));
+    }
+
+    /** Such a key never counts, and lowers no threshold. */
+    private static void unknownKeyTypes() throws IOException {
+        SignedNote.Line a = A.cosign(note, 1);
+        SignedNote.Line b = B.cosign(note, 1);
+        SignedNote.Line c = C.cosign(note, 1);
+        // The key and its line have the sizes of ML-DSA-44.
+        String unknown =
+                withUnknownType("q.example+0123abcd+" + Base64.getEncoder().encodeToString(new byte[1313]));
+        SignedNote.Line q = new SignedNote.Line("q.example", "0123abcd", new byte[2428]);
+        String four = THREE + "witness q " + unknown + "\n";
+        add("valid", four + "group g 2 a b q\nquorum g", receipt(a, b));
+        add("valid", four + "group g 2 a b q\nquorum g", receipt(a, b, q));
+        add("refused", four + "group g 2 a b q\nquorum g", receipt(a, q));
+        add("refused", four + "group g all a b c q\nquorum g", receipt(a, b, c, q));
+        add("refused", four + "quorum q", receipt(q));
+        add("refused", A.key() + " " + unknown, receipt(a, q));
+        add("bad policy", four + "witness r " + unknown + "\nquorum a", receipt(a));
+        add("bad policy", four.replace("0123abcd", "0123") + "quorum a", receipt(a));
+
+        // These lines would be valid if the keys were read as Ed25519.
+        add("refused", withUnknownType(A.key().toString()), receipt(a));
+        String log = "log " + withUnknownType(key.toString()) + "\n";
+        add("refused", log + "quorum none", receipt());
+        add("valid", log + "log " + key + "\nquorum none", receipt());
+    }
+
+    private static String withUnknownType(String published) {
+        String[] parts = published.split("\\+", 3);
+        byte[] typed = Base64.getDecoder().decode(parts[2]);
+        typed[0] = 6;
+        return parts[0] + "+" + parts[1] + "+" + Base64.getEncoder().encodeToString(typed);
     }
 
     private static void badPolicies() throws IOException {

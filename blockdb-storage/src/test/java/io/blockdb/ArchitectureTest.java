@@ -51,6 +51,7 @@ class ArchitectureTest extends ModuleRules {
 
     /** The packages in {@code db}: each may use those before it, and the value types of {@code db} itself. */
     private static final List<String> PARTS_OF_DB = List.of(
+            "results",
             "duty",
             "format",
             "find",

@@ -56,6 +56,7 @@ class ArchitectureTest {
                 "javax.crypto..",
                 "io.blockdb.cli..",
                 "io.blockdb.db",
+                "io.blockdb.db.results",
                 "io.blockdb.service",
                 "io.blockdb.settings",
                 "io.blockdb.anchors",

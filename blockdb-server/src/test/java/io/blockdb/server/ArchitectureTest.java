@@ -140,6 +140,7 @@ class ArchitectureTest {
             "io.blockdb.witness",
             "io.blockdb.signers",
             "io.blockdb.db.duty",
+            "io.blockdb.db.results",
             "io.blockdb.db");
 
     @Test

@@ -11,6 +11,7 @@ import io.blockdb.db.find.execution.FieldIndexVerifier;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.open.Components;
 import io.blockdb.db.open.DatabaseOpener;
+import io.blockdb.db.results.ErasurePage;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;

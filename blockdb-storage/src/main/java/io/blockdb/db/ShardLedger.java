@@ -10,6 +10,7 @@ import io.blockdb.db.commit.TableCreationPlan;
 import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
+import io.blockdb.db.results.TableCreation;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.RulesTable;
 import io.blockdb.db.rules.ShardsTable;

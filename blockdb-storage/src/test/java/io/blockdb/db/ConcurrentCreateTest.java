@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.results.TableCreation;
 import io.blockdb.io.Environment;
 import java.io.IOException;
 import java.io.UncheckedIOException;

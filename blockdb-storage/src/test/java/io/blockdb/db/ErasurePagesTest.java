@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.results.ErasurePage;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.sstable.PageCache;

@@ -5,7 +5,7 @@ import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.Commit;
-import io.blockdb.db.TableCreation;
+import io.blockdb.db.results.TableCreation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.blockdb.server.admin;
 
 import io.blockdb.db.Erasure;
-import io.blockdb.db.ErasurePage;
+import io.blockdb.db.results.ErasurePage;
 import io.blockdb.raft.calls.NotServedException;
 import java.io.IOException;
 import java.util.ArrayList;

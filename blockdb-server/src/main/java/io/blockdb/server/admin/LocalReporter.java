@@ -1,9 +1,9 @@
 package io.blockdb.server.admin;
 
 import io.blockdb.db.BlockDb;
-import io.blockdb.db.ErasurePage;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.Stats;
+import io.blockdb.db.results.ErasurePage;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.ReplicaStats;

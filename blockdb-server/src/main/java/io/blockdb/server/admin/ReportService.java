@@ -1,7 +1,6 @@
 package io.blockdb.server.admin;
 
 import io.blockdb.db.Erasure;
-import io.blockdb.db.ErasurePage;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.Scrub;
@@ -9,6 +8,7 @@ import io.blockdb.db.ShardReport;
 import io.blockdb.db.Stats;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
+import io.blockdb.db.results.ErasurePage;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.ShardService;
 import io.blockdb.server.backup.BackupTask;

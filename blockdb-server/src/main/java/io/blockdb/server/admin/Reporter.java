@@ -2,11 +2,11 @@ package io.blockdb.server.admin;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Erasure;
-import io.blockdb.db.ErasurePage;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyScope;
+import io.blockdb.db.results.ErasurePage;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.VerifierKey;

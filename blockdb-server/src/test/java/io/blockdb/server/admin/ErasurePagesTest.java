@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Erasure;
-import io.blockdb.db.ErasurePage;
+import io.blockdb.db.results.ErasurePage;
 import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.NotServedException;
 import java.io.IOException;

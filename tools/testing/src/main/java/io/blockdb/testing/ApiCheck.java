@@ -2,6 +2,7 @@ package io.blockdb.testing;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
+import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,8 @@ import java.util.stream.Stream;
 /**
  * Holds the public types of a module against two files in its folder {@code api}. {@code released.txt} has what
  * releases have offered, and no line of it may be lost. {@code added.txt} has the rest, so that each addition shows in a
- * commit. {@code -Dblockdb.rewrite=true} writes the second file, and never the first.
+ * commit. {@code -Dblockdb.rewrite=true} writes the second file, and never the first. A new type must not be
+ * {@code @Internal}, because a release would freeze it.
  */
 public final class ApiCheck {
     private static final Path CLASSES = Path.of("target/classes");
@@ -61,6 +63,16 @@ public final class ApiCheck {
                 || !released.contains(line.substring(0, line.indexOf(' ')) + ApiListing.EXTENSIBLE));
         requireNone(duties, "Programs that extend a released type lack these methods. Give each a default body");
 
+        SortedSet<String> internal = new TreeSet<>();
+        for (Class<?> type : types) {
+            Set<String> lines = ApiListing.of(type);
+            if (!lines.isEmpty() && added.containsAll(lines) && isInternal(type)) {
+                internal.add(type.getName());
+            }
+        }
+        requireNone(
+                internal, "A release would freeze these new @Internal types. Move them to a package that is not API");
+
         Path addedFile = folder.resolve("added.txt");
         if (rewrite) {
             Files.write(addedFile, added);
@@ -69,6 +81,14 @@ public final class ApiCheck {
         String advice = addedFile.toAbsolutePath() + ". If you mean it, run this test with -Dblockdb.rewrite=true";
         requireNone(without(added, listed), "This new API is not listed in " + advice);
         requireNone(without(listed, added), "This API is gone, but still listed in " + advice);
+    }
+
+    /** Reads the class file, because reflection does not see the annotation. */
+    private static boolean isInternal(Class<?> type) {
+        return new ClassFileImporter()
+                .importClass(type).getAnnotations().stream()
+                        .anyMatch(annotation ->
+                                annotation.getRawType().getSimpleName().equals("Internal"));
     }
 
     private static SortedSet<String> without(Set<String> all, Set<String> some) {

@@ -28,6 +28,11 @@ public class ApiCheckTest {
 
     static final class Hidden {}
 
+    @interface Internal {}
+
+    @Internal
+    public record Part(int size) {}
+
     @TempDir
     private Path folder;
 
@@ -90,6 +95,17 @@ public class ApiCheckTest {
         released.removeIf(line -> line.contains("read("));
         assertRefused(
                 true, "default body", " must implement read(String...) throws java.io.IOException: java.util.List<T>");
+    }
+
+    @Test
+    void anInternalTypeIsRefusedUnlessItIsReleased() throws IOException {
+        Path list = Files.createFile(folder.resolve("released.txt"));
+        String message = assertThrows(AssertionError.class, () -> ApiCheck.compare(List.of(Part.class), folder, true))
+                .getMessage();
+        assertTrue(message.contains("new @Internal types") && message.endsWith(Part.class.getName()), message);
+
+        Files.write(list, List.of("testing.ApiCheckTest$Part is a record"));
+        ApiCheck.compare(List.of(Part.class), folder, true);
     }
 
     @Test

@@ -9,7 +9,7 @@ import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
-import io.blockdb.db.TableCreation;
+import io.blockdb.db.results.TableCreation;
 import io.blockdb.service.Moment;
 import java.util.ArrayList;
 import java.util.HashMap;

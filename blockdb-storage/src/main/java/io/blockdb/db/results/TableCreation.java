@@ -1,6 +1,6 @@
-package io.blockdb.db;
+package io.blockdb.db.results;
 
-import io.blockdb.base.Internal;
+import io.blockdb.db.Commit;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -14,9 +14,7 @@ import java.util.TreeMap;
  * @param created false if the table had been created before
  * @param applied the properties that this call has set
  * @param differences the table's own value of each property that is not as asked, sorted by name
- * @hidden
  */
-@Internal
 public record TableCreation(Commit commit, boolean created, List<String> applied, Map<String, String> differences) {
     /** Copies the collections. */
     public TableCreation {

@@ -1,6 +1,6 @@
-package io.blockdb.db;
+package io.blockdb.db.results;
 
-import io.blockdb.base.Internal;
+import io.blockdb.db.Erasure;
 import java.util.List;
 
 /**
@@ -8,9 +8,7 @@ import java.util.List;
  *
  * @param erasures ordered by the sequence of the erased entry
  * @param next the erased sequence at which the next page begins, or -1 if there is none
- * @hidden
  */
-@Internal
 public record ErasurePage(List<Erasure> erasures, long next) {
     /** Copies the list. */
     public ErasurePage {

@@ -51,7 +51,8 @@ final class MarkdownLinks {
         return List.copyOf(broken);
     }
 
-    private static List<Path> documents(Path root) throws IOException {
+    /** The pages and source files below a directory. */
+    static List<Path> documents(Path root) throws IOException {
         List<Path> documents = new ArrayList<>();
         Files.walkFileTree(root, new SimpleFileVisitor<>() {
             @Override

@@ -455,7 +455,8 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * A page of who did what between two moments, the newest entry first. It may be empty although more follow.
+     * Returns one page of the entries that were written between two moments, the newest first. A page may be empty although
+     * more follow.
      *
      * @param from null for before the first entry
      * @param cursor of the previous page of the same query, which another client may have read; null for the first

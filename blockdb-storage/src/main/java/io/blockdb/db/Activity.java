@@ -6,7 +6,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of who did what. The work for a page is limited, so it may be short or empty and still have a next one. Nothing proves that
+ * One page of ledger entries, each with its author and its change.
+ *
+ * <p>The work for a page is limited, so it may be short or empty and still have a next one. Nothing proves that
  * the list is complete.
  *
  * @param entries the newest first

@@ -296,7 +296,7 @@ public final class Snapshot {
     }
 
     /**
-     * A page of who did what after an earlier snapshot, up to this one, the newest entry first.
+     * Returns one page of the entries that were written between an earlier snapshot and this one, the newest first.
      *
      * @param from null to begin before the first entry
      * @param cursor null for the first page, and then {@link Activity#cursor}. It keeps the period, also in a later snapshot

@@ -123,7 +123,7 @@ public final class EvidenceFiles {
      * Has the parts written, and puts the page around them.
      *
      * @param only the shard of the only part, or -1 for all
-     * @param calls gives the call for a part of at most so many bytes
+     * @param calls takes the size limit of a part in bytes, and returns the call that writes the part
      */
     private byte[] collect(
             AccessGuard guard,

@@ -66,7 +66,7 @@ final class ServerLogging {
     private static final Duration SIZE_CHECKED_EVERY = Duration.buildBySeconds(1);
 
     private final LoggerContext context;
-    /** Whether the audit trail has a file of its own. If so, it is written regardless of the log level. */
+    /** Whether the security log has a file of its own. If so, it is written regardless of the log level. */
     private final boolean auditsApart;
 
     private ServerLogging(LoggerContext context, boolean auditsApart) {
@@ -77,7 +77,7 @@ final class ServerLogging {
     /**
      * Configures the log.
      *
-     * @param auditFile file for the audit trail of refused requests; null: the log
+     * @param auditFile file for the security log of refused requests; null: the log
      * @throws IOException if a file cannot be written
      */
     static ServerLogging start(ServerConfig config, @Nullable Path auditFile) throws IOException {

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What the user may do. Asking first leaves no refusals in the server's audit trail.
+ * What the user may do. Asking first leaves no refusals in the server's security log.
  *
  * @param admin whether the user may do everything
  * @param audits whether the user may read the system tables

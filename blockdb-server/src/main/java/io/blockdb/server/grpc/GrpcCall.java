@@ -297,7 +297,7 @@ final class GrpcCall implements Stream.Listener {
     }
 
     /**
-     * Converts a failure for the client, and writes a refusal to the audit trail.
+     * Converts a failure for the client, and writes a refusal to the security log.
      *
      * @param harmless whether the request has no further effect if it is carried out twice
      */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a request is admitted: authenticates the caller and checks the rights that the route requires.
- * Refusals are reported to the caller and written to the audit trail.
+ * Refusals are reported to the caller and written to the security log.
  *
  * <p>Threading: any thread.
  */
@@ -84,7 +84,7 @@ public final class HttpAuthorizer {
     }
 
     /**
-     * The problem to answer with if the failure is a refusal, which is written to the audit trail; null if it is not.
+     * The problem to answer with if the failure is a refusal, which is written to the security log; null if it is not.
      */
     @Nullable
     HttpProblem refusal(Context ctx, Throwable failure) {

@@ -195,7 +195,7 @@ final class RedisClientState {
 
     /**
      * The error reply for a failure. Its code is the one for which clients of Redis wait or connect again. A missing right
-     * goes into the audit trail.
+     * goes into the security log.
      */
     String explain(String command, Throwable thrown) {
         Throwable failure = Task.cause(thrown);

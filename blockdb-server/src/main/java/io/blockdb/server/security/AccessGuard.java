@@ -168,7 +168,7 @@ public final class AccessGuard {
         deferredReads = lines;
     }
 
-    /** Records a change in the audit trail. */
+    /** Records a change in the security log. */
     void done(String what) {
         authenticator.trail().done(facts, caller().id(), what);
     }

@@ -213,7 +213,7 @@ public final class CallerAuthenticator {
         return reads;
     }
 
-    /** The audit trail. */
+    /** The security log. */
     public AuditTrail trail() {
         return trail;
     }

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The principals as one caller may see and change them. Each change is recorded in the audit trail.
+ * The principals as one caller may see and change them. Each change is recorded in the security log.
  *
  * <p>Threading: any thread. Calls block.
  */

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records in the audit trail who reads the tables of {@code auth.audit_reads}. A line never has a value or a condition of a
+ * Records in the security log who reads the tables of {@code auth.audit_reads}. A line never has a value or a condition of a
  * search. It is written before the answer, and without it the read is refused.
  *
  * <p>Threading: any thread.

@@ -24,7 +24,7 @@ public final class UnauthorizedException extends RuntimeException implements Err
     }
 
     /**
-     * Id of the principal that the caller claimed to be; empty if there is none with that name. For the audit trail,
+     * Id of the principal that the caller claimed to be; empty if there is none with that name. For the security log,
      * not for the response.
      */
     public String principal() {

@@ -69,7 +69,7 @@ final class LostShardTest {
 
     private void recover(boolean keysSaved) throws Exception {
         String recipe =
-                Files.readString(Path.of("../docs/shards.md")).split("## If all copies of a shard are lost", 2)[1];
+                Files.readString(Path.of("../docs/shards.md")).split("## If all replicas of a shard are lost", 2)[1];
         try (Site site = new Site(temp, 3)) {
             site.start(List.of("a"), Map.of("database.backup_dir", site.path("backups")));
             write(site, keys("old", KEYS));

@@ -55,6 +55,7 @@ final class KeyLoadCommand extends BaseCommand {
         Set<String> names = new TreeSet<>();
         Set<String> others = new TreeSet<>();
         List<String> notes = new ArrayList<>();
+        List<String> refusals = new ArrayList<>();
         for (DatabaseProvider ledger : LedgerOption.each(database())) {
             Path directory = Objects.requireNonNull(ledger.directory());
             List<LedgerKey> keys = ledger.reading(db -> db.proofs().keys());
@@ -64,12 +65,17 @@ final class KeyLoadCommand extends BaseCommand {
             SavedKeys own = SavedKeys.inLedger(directory, keys);
             if (!usable.isEmpty()) {
                 List<LedgerKey> taken = ofOneMember(usable);
-                requireNoOtherMember(
+                String refusal = refusal(
                         directory,
                         taken.get(0).node(),
                         keys.stream()
                                 .filter(key -> key.active() && own.has(key))
                                 .toList());
+                if (!refusal.isEmpty()) {
+                    // A restored server soon makes its own keys for the shards in which another member signs.
+                    refusals.add(refusal);
+                    continue;
+                }
                 chosen.put(directory, taken);
                 keys.stream()
                         .filter(key ->
@@ -82,6 +88,10 @@ final class KeyLoadCommand extends BaseCommand {
                 notes.add("the saved keys of " + directory + " are retired, and sign no more");
             }
         }
+        if (chosen.isEmpty() && !refusals.isEmpty()) {
+            throw new UsageException("nothing was loaded: " + refusals.get(0));
+        }
+        refusals.forEach(refusal -> notes.add("a shard is left as it is: " + refusal));
         notes.forEach(messages()::note);
         if (chosen.isEmpty()) {
             throw new IOException("nothing was loaded: no file in " + places + " has an active key of this database."
@@ -105,16 +115,17 @@ final class KeyLoadCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    /** @param present the active keys that the directory has already */
-    private static void requireNoOtherMember(Path directory, String member, List<LedgerKey> present) {
+    /** Why a directory with some active keys must not get those of a member; empty if it may. */
+    private static String refusal(Path directory, String member, List<LedgerKey> present) {
         for (LedgerKey key : present) {
             if (!key.node().equals(member)) {
-                throw new UsageException("nothing was loaded: " + directory + " has the key of member "
+                return directory + " has the key of member "
                         + Text.printable(key.node())
                         + ", and a server may have those of only one. To give it the key of " + Text.printable(member)
-                        + ", first delete keys/" + key.key().keyId() + ".pem there");
+                        + ", first delete keys/" + key.key().keyId() + ".pem there";
             }
         }
+        return "";
     }
 
     /** A server with the keys of two members could sign for both. A shard that the named member lacked takes another's. */

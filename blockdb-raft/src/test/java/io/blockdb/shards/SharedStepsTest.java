@@ -79,6 +79,9 @@ final class SharedStepsTest extends WithThreeShards {
     }
 
     private void assertWritten(List<CompletableFuture<ShardCommit>> writes, String value) throws Exception {
+        for (CompletableFuture<ShardCommit> write : writes) {
+            assertEquals(0, answer(write).home());
+        }
         await("all parts have ended", () -> shards.openParts().isEmpty());
         for (int i = 0; i < writes.size(); i++) {
             assertEquals(

@@ -94,6 +94,17 @@ class RemoteClusterTest {
     }
 
     @Test
+    void aServerThatHasNeverAnsweredShowsNoTime() {
+        server.json(
+                200,
+                "{'success':true,'nodes':[{'id':'n','address':'a:1','state':'Unreachable','last_heartbeat':0,'match_height':0}]}");
+
+        String shown = cli.run("cluster", "status").done();
+
+        assertTrue(shown.contains("Unreachable  none"), shown);
+    }
+
+    @Test
     void erasureNamesTheMembersThatHaveNotDoneIt() {
         server.json(
                 200,

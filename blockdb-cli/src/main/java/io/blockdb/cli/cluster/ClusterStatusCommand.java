@@ -42,11 +42,13 @@ final class ClusterStatusCommand extends SentenceCommand {
             Column.text("leader", ""),
             new Column("nodes", "", Column.Kind.OBJECT));
 
+    private static final Column HEARTBEAT = Column.time("last_heartbeat", "LAST HEARTBEAT");
+
     private static final List<Column> MEMBERS = List.of(
             Column.text("id", "NODE"),
             Column.text("address", "ADDRESS"),
             Column.text("state", "STATE"),
-            Column.time("last_heartbeat", "LAST HEARTBEAT"),
+            HEARTBEAT,
             Column.number("match_height", "HEIGHT"));
 
     private static final Column LAG = Column.text("lag_blocks", "LAG");
@@ -116,6 +118,9 @@ final class ClusterStatusCommand extends SentenceCommand {
         try (Rows rows = Rows.of(OutputFormat.TABLE, session(), columns)) {
             for (Map<?, ?> member : members) {
                 @Nullable Object[] cells = cells(member, columns);
+                if (number(member, HEARTBEAT.name()) == 0) {
+                    cells[MEMBERS.indexOf(HEARTBEAT)] = "none";
+                }
                 for (int i = MEMBERS.size(); i < cells.length; i++) {
                     cells[i] = text(member, columns.get(i));
                 }

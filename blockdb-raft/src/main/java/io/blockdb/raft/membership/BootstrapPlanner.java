@@ -76,6 +76,12 @@ public final class BootstrapPlanner {
                         .thenComparing(node -> !node.leader().isEmpty()))
                 .orElse(null);
         if (member != null) {
+            if (own.details().former() != null && holdDifferentLedgers(member, own)) {
+                // The advice below, or that of a refused join, would give up the ledger that is being recovered.
+                return new Step.Wait(member.nodeId() + " at " + member.httpAddress()
+                        + " serves another database: its ledger is " + member.ledgerId() + ", and this server recovers "
+                        + own.ledgerId() + ". Correct that address in --peers");
+            }
             if (!isLeftBehind(member, own)) {
                 return new Step.Join(member);
             }
@@ -96,6 +102,12 @@ public final class BootstrapPlanner {
         known.add(own);
         requireOneLedger(known);
         return among(known);
+    }
+
+    private static boolean holdDifferentLedgers(MemberInfo one, MemberInfo other) {
+        return !one.ledgerId().isEmpty()
+                && !other.ledgerId().isEmpty()
+                && !one.ledgerId().equals(other.ledgerId());
     }
 
     /** Whether a member belongs to a cluster that was given up. */
@@ -168,7 +180,8 @@ public final class BootstrapPlanner {
         for (MemberInfo node : nodes) {
             if (!names.add(node.nodeId())) {
                 throw new IOException(
-                        "two nodes of this cluster are called '" + node.nodeId() + "'; give each its own --cluster-id");
+                        "two nodes of this cluster are called '" + node.nodeId() + "'; give each its own --cluster-id."
+                                + " A server that changes its name needs an empty data directory");
             }
             if (!node.ledgerId().isEmpty()) {
                 ids.add(node.ledgerId());

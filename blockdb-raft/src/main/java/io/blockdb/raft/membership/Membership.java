@@ -413,8 +413,8 @@ public final class Membership {
         boolean elsewhere = !known.getAddress().equals(change.raftAddress());
         if (group.isSelf(known) || (elsewhere && peerDirectory.fetchInfo(known) != null)) {
             throw new MemberRefusedException("'" + change.nodeId() + "' is a member already, at " + known.getAddress()
-                    + "; stop this server, and give it another --cluster-id. Otherwise it replaces that member as soon"
-                    + " as that one is down");
+                    + "; stop this server, and give it another --cluster-id and an empty data directory."
+                    + " Otherwise it replaces that member as soon as that one is down");
         }
     }
 
@@ -426,7 +426,8 @@ public final class Membership {
         String owner = peerDirectory.nodeAt(change.raftAddress());
         if (group.shard() == 0 && !owner.isEmpty() && !owner.equals(change.nodeId())) {
             throw new MemberRefusedException(change.raftAddress() + " is the address of member '" + owner + "'. Run"
-                    + " 'cluster remove " + owner + "', or start this server with --cluster-id " + owner);
+                    + " 'cluster remove " + owner + "', or start this server with --cluster-id " + owner
+                    + " and an empty data directory");
         }
     }
 

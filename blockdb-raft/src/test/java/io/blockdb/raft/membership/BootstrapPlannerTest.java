@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.raft.group.MemberInfo;
+import io.blockdb.raft.recovery.FormerLog;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -110,6 +111,19 @@ class BootstrapPlannerTest {
             assertThrows(IOException.class, () -> formBeside(other), other);
         }
         assertEquals("waiting to be added to the cluster: why", new MemberState.Joining("why").waitingFor());
+    }
+
+    @Test
+    void aRecoveryDoesNotTakeAnotherDatabaseForItsFormerCluster() throws IOException {
+        FormerLog.End former = new FormerLog.End(GROUP.toString(), 1, 9, false);
+        MemberInfo own = node(
+                "a", null, "11", 3, new MemberInfo.Details("a~1", "", true, true, List.of(), -1, 0, 0, -1, former));
+        for (UUID group : List.of(GROUP, new UUID(1L << 40, 3))) {
+            String reason = wait(decide(own, false, node("b", group, "22", 5), empty("c")));
+            assertTrue(reason.contains("another database: its ledger is 22, and this server recovers 11"), reason);
+        }
+        assertTrue(
+                wait(decide(own, false, node("b", GROUP, "11", 5), empty("c"))).contains("the former cluster"));
     }
 
     @Test

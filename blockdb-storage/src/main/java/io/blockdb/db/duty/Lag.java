@@ -14,10 +14,9 @@ import java.util.function.LongSupplier;
  * <p>Writers are not slowed for a backlog that they have not caused:
  *
  * <ul>
- * <li>A <i>first pass</i> counts nothing. It begins at the open, after a failure, and when the position falls back because
- *     something is built from the start. It ends when the duty has passed what the ledger had then.
- * <li>What piles up during a first pass, or while the duty hangs, is <i>excused</i>. A quarter of the duty's later progress
- *     pays that off, so the duty catches up also under full load.
+ * <li>Nothing counts while the duty is {@linkplain #BLOCKED blocked} or hangs.
+ * <li>What has piled up by then is <i>excused</i>. So is the backlog at the open, and what must be done again because the position
+ *     falls back. A quarter of the duty's later progress pays that off, so the duty catches up also under full load.
  * </ul>
  *
  * <p>It measures when it is asked, so it costs nothing while nobody writes.
@@ -25,7 +24,7 @@ import java.util.function.LongSupplier;
  * <p>Threading: any thread.
  */
 public final class Lag {
-    /** In place of a position: the duty has failed, or waits for something else than this machine. */
+    /** In place of a position: the duty has failed, waits for another machine, or builds something for the first time. */
     public static final long BLOCKED = -1;
 
     /** Work that shows no progress for this many seconds slows nobody. */
@@ -54,7 +53,6 @@ public final class Lag {
     /** When the ledger had which end, for the part that is neither done nor excused. The oldest comes first. */
     private final Deque<Arrival> arrivals = new ArrayDeque<>();
 
-    private long firstPassEnd;
     private boolean counts;
     private long done;
     private long backlog;
@@ -132,9 +130,7 @@ public final class Lag {
         long reached = Math.min(end, reached());
         // Writers ask all the time. What came while nobody asked is little, or was copied from another member.
         boolean watched = now - sampledAt < HANGING_SECONDS;
-        if (reached == BLOCKED || reached < done || !watched) {
-            firstPassEnd = end;
-        }
+        excused += Math.max(0, done - reached);
         // Without a backlog the duty was idle, and that time says nothing about its speed.
         long progress = backlog == 0 || done == BLOCKED || !watched ? 0 : Math.max(0, reached - done);
         if (progress > 0) {
@@ -148,8 +144,8 @@ public final class Lag {
         sampledAt = now;
         done = reached;
         backlog = end - reached;
-        counts = reached >= firstPassEnd && now - progressAt < HANGING_SECONDS;
-        excused = counts ? Math.min(backlog, Math.max(0, excused - progress / REPAYING_PART)) : backlog;
+        counts = reached != BLOCKED && now - progressAt < HANGING_SECONDS;
+        excused = counts && watched ? Math.min(backlog, Math.max(0, excused - progress / REPAYING_PART)) : backlog;
 
         // A light load makes the duty look slow. So the estimate counts only as far as the backlog is really old.
         seconds = backlog == excused ? 0 : (backlog - excused) / speed();
@@ -158,7 +154,7 @@ public final class Lag {
             excused = backlog - (long) (speed() * SECONDS_MAX);
         }
         seconds += wasShort() ? extraSeconds.getAsDouble() : 0;
-        if (seconds > FREE_SECONDS || (!counts && reached != BLOCKED)) {
+        if (seconds > FREE_SECONDS || (excused > 0 && reached != BLOCKED)) {
             wake.run();
         }
     }

@@ -67,6 +67,9 @@ final class TableProver {
 
     private final Lag lag;
 
+    /** Until the first root, the sequence at which proofs were switched on; then 0. */
+    private volatile long firstBuildEnd;
+
     /** Held by a request until its confirmation is signed, so that those behind it share that. Taken before the lock. */
     private final ReentrantLock confirming = new ReentrantLock(true);
 
@@ -256,7 +259,9 @@ final class TableProver {
 
     /** Checks the roots that the runs have reached, and returns the table's newest entry in {@code _state}. */
     private Revision followReached() throws IOException {
-        return follow(runs.tip().point().blocks());
+        Revision entry = follow(runs.tip().point().blocks());
+        firstBuildEnd = StateRootChecker.parse(entry).root() == null ? entry.sequence() : 0;
+        return entry;
     }
 
     /**
@@ -376,7 +381,10 @@ final class TableProver {
 
     /** As a {@link Lag.Position}. */
     long position() throws IOException {
-        return awaitsRoot ? Long.MAX_VALUE : runs.position();
+        if (awaitsRoot) {
+            return Long.MAX_VALUE;
+        }
+        return state.scanner().nextKnown(table, runs.reached()) < firstBuildEnd ? Lag.BLOCKED : runs.position();
     }
 
     /** As {@link MergeProgress#lateSeconds}. */

@@ -30,10 +30,7 @@ final class TableRuns {
     private @Nullable RunSet saved;
     private volatile long reached;
 
-    /** The number of the ledger's entries when the runs were opened or reset. */
-    private long firstBuildEnd;
-
-    /** As {@link #reached}, but after the first build it also moves during a step. */
+    /** As {@link #reached}, but it also moves during a step. */
     private volatile long passed;
 
     /** The number of the table's entries in the newest runs. */
@@ -77,7 +74,6 @@ final class TableRuns {
     }
 
     private RunSet open() throws IOException {
-        firstBuildEnd = state.entries();
         long blocks = state.published().blocks();
         if (saved == null) {
             try {
@@ -111,9 +107,7 @@ final class TableRuns {
     /** Adds a part of what the runs lack of the first blocks. */
     void step(long blocks) throws IOException {
         RunSet before = tip();
-        // The long merges at the end of a first build still belong to it.
-        boolean built = reached >= firstBuildEnd;
-        moveTo(entries.step(before, blocks, List.of(), sequence -> passed = built ? sequence : reached));
+        moveTo(entries.step(before, blocks, List.of(), sequence -> passed = sequence));
         saveIfDue();
     }
 
@@ -193,7 +187,6 @@ final class TableRuns {
 
     /** Begins again with the first block, because the runs are damaged. */
     void reset() throws IOException {
-        firstBuildEnd = state.entries();
         moveTo(RunSet.empty(Ledger.GENESIS));
         if (saved != null) {
             saved.release();

@@ -19,6 +19,7 @@ class LagTest {
     private long millis;
     private long head;
     private long position;
+    private long firstBuildEnd;
     private long speed = 100_000;
     private boolean failed;
     private long largestBacklog;
@@ -27,8 +28,12 @@ class LagTest {
     private Lag lag = open();
 
     private Lag open() {
-        Lag opened =
-                new Lag(() -> head, () -> failed ? Lag.BLOCKED : position, () -> 0, () -> woken++, () -> millis * 1000);
+        Lag opened = new Lag(
+                () -> head,
+                () -> failed || position < firstBuildEnd ? Lag.BLOCKED : position,
+                () -> 0,
+                () -> woken++,
+                () -> millis * 1000);
         throttle.setSource("duty", () -> Lag.pressure(opened.seconds()));
         opened.seconds();
         return opened;
@@ -84,6 +89,7 @@ class LagTest {
     @Test
     void aFirstBuildDelaysNobody() {
         load(60);
+        firstBuildEnd = head;
         position = 0;
         load(1);
         assertEquals(0, load(55));
@@ -91,29 +97,47 @@ class LagTest {
         assertCatchesUpUnderLoad();
     }
 
-    @Test
-    void aBacklogFromBeforeTheOpenDelaysNobody() {
-        head = 60 * speed;
-        lag = open();
-        assertEquals(0, load(59));
+    /** Writers keep most of the duty's speed, and the backlog shrinks. */
+    private void assertPaysOffWithoutStoppingWriters() {
+        long before = head;
+        long backlog = head - position;
+        load(30);
+        assertTrue(head - before > 0.7 * 30 * speed, () -> "written: " + (head - before));
+        assertTrue(head - position < backlog, () -> "entries behind: " + (head - position));
         assertCatchesUpUnderLoad();
     }
 
     @Test
-    void blocksThatCameWithoutAWriterDelayNobody() {
-        millis += 60_000;
+    void aBacklogFromBeforeTheOpenShrinks() {
         head = 60 * speed;
-        assertEquals(0, load(59));
+        lag = open();
+        assertPaysOffWithoutStoppingWriters();
     }
 
     @Test
-    void aFailedDutyDelaysNobodyUntilItHasMadeUpForTheFailure() {
+    void aBacklogThatCameWithoutAWriterShrinks() {
+        millis += 60_000;
+        head = 60 * speed;
+        assertPaysOffWithoutStoppingWriters();
+    }
+
+    @Test
+    void aFailedDutyDelaysNobody() {
         failed = true;
         assertEquals(0, load(20));
         assertEquals(0, woken);
         failed = false;
-        assertEquals(0, load(45));
-        assertCatchesUpUnderLoad();
+        assertPaysOffWithoutStoppingWriters();
+    }
+
+    /** That happens when the spans of a table merge, because other tables are written in between. */
+    @Test
+    void aPositionThatFallsBackALittleDoesNotLiftTheBound() {
+        for (int i = 0; i < 60; i++) {
+            load(1);
+            position--;
+            assertTrue(largestBacklog < 3 * speed, () -> "entries behind: " + largestBacklog);
+        }
     }
 
     @Test

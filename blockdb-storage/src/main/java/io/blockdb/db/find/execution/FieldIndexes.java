@@ -190,9 +190,10 @@ public final class FieldIndexes implements AutoCloseable {
     private long position() throws IOException {
         long slowest = Long.MAX_VALUE;
         for (DeclaredIndex each : declared.values()) {
-            long next = state.scanner()
-                    .nextKnown(each.table(), each.index().reached().entries());
-            slowest = Math.min(slowest, scans.hasFailed(each) ? Lag.BLOCKED : next);
+            long reached = each.index().reached().entries();
+            long next = state.scanner().nextKnown(each.table(), reached);
+            boolean firstBuild = next < each.sequence();
+            slowest = Math.min(slowest, firstBuild || scans.hasFailed(each) ? Lag.BLOCKED : next);
         }
         return slowest;
     }

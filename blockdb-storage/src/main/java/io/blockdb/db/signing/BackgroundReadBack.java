@@ -8,6 +8,7 @@ import io.blockdb.db.duty.Lag;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.ledger.Ledger;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,9 @@ final class BackgroundReadBack {
     /** This many bytes are left to the next signature. */
     private static final long UNREAD_BYTES = 48 << 20;
 
+    /** A burst of writes has the processors to itself for this long. Reading it back takes less time than writing it. */
+    private static final Duration BURST = Duration.ofMillis(1500);
+
     private final Ledger ledger;
     private final Checkpointer checkpointer;
     private final long segmentSize;
@@ -30,6 +34,9 @@ final class BackgroundReadBack {
 
     /** Stands for the position until the checkpointer has one: the end of the ledger at the open, or at the last try. */
     private volatile long assumed;
+
+    /** When the present burst has lasted too long, by {@link Duty#MACHINE}; null if little is unread. */
+    private volatile @Nullable Long dueAt;
 
     BackgroundReadBack(Ledger ledger, Checkpointer checkpointer, long segmentSize, Duties duties) {
         this.ledger = ledger;
@@ -60,6 +67,10 @@ final class BackgroundReadBack {
     }
 
     private long position() {
+        Long due = dueAt;
+        if (due != null && Duty.MACHINE.nanos() - due < 0) {
+            return Long.MAX_VALUE;
+        }
         if (unreadBytes() > UNREAD_BYTES) {
             duty.wake();
         }
@@ -69,17 +80,25 @@ final class BackgroundReadBack {
     }
 
     private StepResult step() throws IOException {
-        if (unreadBytes() > UNREAD_BYTES) {
-            LedgerPoint end = Objects.requireNonNull(ledger.head());
-            assumed = bytesAt(end);
-            try {
-                while (!duty.isCancelled() && !checkpointer.readBackSlice(end)) {
-                    duty.progress();
-                }
-            } catch (CannotSignException e) {
-                return StepResult.DONE; // It is unknown where to begin. The duty that signs reports why.
-            }
+        if (unreadBytes() <= UNREAD_BYTES) {
+            dueAt = null;
+            return StepResult.DONE;
         }
-        return StepResult.DONE;
+        long now = Duty.MACHINE.nanos();
+        long due = Objects.requireNonNullElse(dueAt, now + BURST.toNanos());
+        dueAt = due;
+        if (due - now > 0) {
+            return StepResult.DONE.nextIn(Duration.ofNanos(due - now));
+        }
+        LedgerPoint end = Objects.requireNonNull(ledger.head());
+        assumed = bytesAt(end);
+        try {
+            while (!duty.isCancelled() && !checkpointer.readBackSlice(end)) {
+                duty.progress();
+            }
+        } catch (CannotSignException e) {
+            return StepResult.DONE; // It is unknown where to begin. The duty that signs reports why.
+        }
+        return StepResult.MORE;
     }
 }

@@ -108,6 +108,11 @@ public final class MemberThreads {
         return () -> {};
     }
 
+    /** Whether this server has more shards than {@linkplain #awaitTurn turns}. */
+    public boolean takesTurns() {
+        return shared.turns != null;
+    }
+
     private synchronized void work(Runnable task) {
         if (stopped) {
             throw new RejectedExecutionException("this replica has stopped");

@@ -153,7 +153,10 @@ public final class Proposer implements Replication {
     }
 
     @Override
-    public CompletableFuture<List<Outcome>> replicate(List<Batch> batches, int share) {
+    public CompletableFuture<List<Outcome>> replicate(List<Batch> batches, int ownShare) {
+        // Members whose shards take turns rarely propose for the same shard together, so waiting for that would only
+        // cost time.
+        int share = threads.takesTurns() ? WHOLE_BLOCK : ownShare;
         List<Batch> understood;
         try {
             understood = gate.pass(batches);

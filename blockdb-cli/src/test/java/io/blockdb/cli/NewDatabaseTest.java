@@ -481,6 +481,8 @@ class NewDatabaseTest {
             assertEquals(1, ok(next, "history ada/1 -t people").lines().count());
             assertEquals(1, run(next, "get session -t people").exit());
             assertFalse(ok(next, "hold list").contains("case-17"));
+            // Otherwise the server may write the first root of the proved table during the next command.
+            ok(next, "checkpoint --roots");
             assertWritesNothing(next, command, 0, "already imported");
         }
     }

@@ -23,9 +23,7 @@ import io.blockdb.memtable.Memtable;
 import io.blockdb.sstable.PageCache;
 import io.blockdb.sstable.SharedSstable;
 import io.blockdb.sstable.SstableCache;
-import io.blockdb.sstable.SstableFormat;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -57,6 +55,7 @@ public final class LsmIndex implements AutoCloseable {
     private final Options options;
     private final CompactionOptions compactionOptions;
     private final SstableCache cache;
+    private final LevelReader levels;
     private final SstableRefCounts sstables;
 
     /** Counts the memory that other databases share; null if this one has its own. */
@@ -114,6 +113,7 @@ public final class LsmIndex implements AutoCloseable {
                 : new FieldIndexMemory(options.memtableSizeLimit()
                         * (options.readOnly() ? READ_ONLY_MEMTABLES_MAX : options.memtablesMax()));
         this.cache = cache;
+        this.levels = new LevelReader(cache);
         this.sstables = new SstableRefCounts(cache, deleteFile);
         synchronized (monitor) {
             this.state = new IndexState(sstables.live(version));
@@ -439,7 +439,10 @@ public final class LsmIndex implements AutoCloseable {
             }
             try {
                 countRead(tables);
-                return getFromTables(tables.version(), table.indexKey(key), maxSequence);
+                return levels.get(tables.version(), table.indexKey(key), maxSequence);
+            } catch (CorruptionException | UnsupportedFormatException e) {
+                noteDamage(e);
+                throw e;
             } finally {
                 tables.release();
             }
@@ -452,28 +455,6 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    private @Nullable IndexHit getFromTables(IndexVersion version, byte[] indexKey, long maxSequence)
-            throws IOException {
-        for (SstableInfo file : version.level(0)) {
-            if (file.covers(indexKey) && file.smallestSequence() <= maxSequence) {
-                IndexHit hit = getFromFile(file, indexKey, maxSequence);
-                if (hit != null) {
-                    return hit;
-                }
-            }
-        }
-        for (int level = 1; level < IndexVersion.LEVELS; level++) {
-            SstableInfo file = version.fileFor(level, indexKey);
-            if (file != null && file.smallestSequence() <= maxSequence) {
-                IndexHit hit = getFromFile(file, indexKey, maxSequence);
-                if (hit != null) {
-                    return hit;
-                }
-            }
-        }
-        return null;
-    }
-
     /**
      * Opens an SSTable for reading. The caller closes it.
      *
@@ -481,21 +462,7 @@ public final class LsmIndex implements AutoCloseable {
      *     of these is damage
      */
     public SharedSstable acquire(SstableInfo file) throws IOException {
-        try {
-            return cache.acquire(file.fileNumber());
-        } catch (UnsupportedFormatException | NoSuchFileException e) {
-            String reason = e instanceof NoSuchFileException ? "the file is missing" : String.valueOf(e.getMessage());
-            throw new CorruptionException(SstableFormat.fileName(file.fileNumber()), 0, 0, reason, e);
-        }
-    }
-
-    private @Nullable IndexHit getFromFile(SstableInfo file, byte[] indexKey, long maxSequence) throws IOException {
-        try (SharedSstable shared = acquire(file)) {
-            return shared.table().get(indexKey, maxSequence);
-        } catch (CorruptionException | UnsupportedFormatException e) {
-            noteDamage(e);
-            throw e;
-        }
+        return levels.acquire(file);
     }
 
     /** Whether a table has entries. */
@@ -516,7 +483,7 @@ public final class LsmIndex implements AutoCloseable {
                 Set<TableName> tables = new TreeSet<>(now.active().tables());
                 now.frozen().forEach(frozen -> tables.addAll(frozen.memtable().tables()));
                 for (SstableInfo file : now.tables().version().files()) {
-                    addTables(file, tables);
+                    levels.addTables(file, tables);
                 }
                 return tables;
             } catch (CorruptionException | UnsupportedFormatException e) {
@@ -524,19 +491,6 @@ public final class LsmIndex implements AutoCloseable {
                 throw e;
             } finally {
                 now.tables().release();
-            }
-        }
-    }
-
-    /** Adds the tables of one file, seeking from table to table. */
-    private void addTables(SstableInfo file, Set<TableName> tables) throws IOException {
-        try (SharedSstable shared = acquire(file);
-                EntryCursor cursor = shared.table().cursor()) {
-            boolean there = cursor.first();
-            while (there) {
-                TableName table = TableName.ofIndexKey(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength());
-                tables.add(table);
-                there = cursor.seek(table.indexKeyBehindAll(), Long.MAX_VALUE);
             }
         }
     }
@@ -582,25 +536,7 @@ public final class LsmIndex implements AutoCloseable {
         for (IndexState.FrozenMemtable frozen : now.frozen()) {
             cursors.add(frozen.memtable().cursor(table));
         }
-        byte[] first = table.indexKey(new byte[0]);
-        byte[] end = table.indexKeyBehindAll();
-        for (int level = 0; level < IndexVersion.LEVELS; level++) {
-            List<SstableInfo> files = now.tables().version().overlapping(level, first, end);
-            if (since > 0) {
-                files = files.stream()
-                        .filter(file -> file.largestSequence() >= since)
-                        .toList();
-            }
-            if (level > 0 && files.size() > 1) {
-                cursors.add(new LevelCursor(table, files, this::acquire));
-                continue;
-            }
-            for (SstableInfo file : files) {
-                SharedSstable shared = acquire(file);
-                opened.add(shared);
-                cursors.add(shared.table().cursor(table));
-            }
-        }
+        levels.addCursors(now.tables().version(), table, since, cursors, opened);
         Runnable release = () -> {
             opened.forEach(SharedSstable::close);
             now.tables().release();

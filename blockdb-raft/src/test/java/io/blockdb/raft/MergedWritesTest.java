@@ -46,6 +46,9 @@ class MergedWritesTest {
     void eachWriteIsAppliedOnceAndInOrderWhileLeadersChange(@TempDir Path root) throws Exception {
         try (Members members = Members.formed(root)) {
             members.database("a").createTable(TABLE, TablePolicy.VERSIONED, true);
+            // A member that does not know the table yet gives its puts no salt. It repeats them, and that changes their
+            // order.
+            NAMES.forEach(name -> members.member(name).awaitCurrent().join());
             List<BlockDb> databases = NAMES.stream().map(members::database).toList();
             FutureTask<Void> load = new FutureTask<>(() -> {
                 while (!stopped) {

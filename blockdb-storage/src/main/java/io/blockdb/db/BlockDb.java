@@ -222,6 +222,9 @@ public final class BlockDb implements AutoCloseable {
      * Writes a batch without waiting for the commit. The future completes with what {@link #write} would return or
      * throw. This method checks the limits of the batch itself, and blocks only while too many writes are in progress.
      *
+     * <p>A later batch can overtake this one, if this one waits for a lock or its table is altered meanwhile. Where the order
+     * matters, wait for the future first.
+     *
      * <p>The future completes in {@link ForkJoinPool#commonPool}, so a dependent action may write again.
      */
     public CompletableFuture<Commit> writeAsync(WriteBatch batch) throws IOException {

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Author;
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ public final class WriteBatch {
     private final List<Condition> conditions = new ArrayList<>(0);
     private Author author = Author.NONE;
     private byte @Nullable [] requestId;
+    private boolean retried = true;
 
     /** Puts a key into table {@code default}. */
     public WriteBatch put(byte[] key, byte[] value) {
@@ -84,6 +86,7 @@ public final class WriteBatch {
         copy.operations.addAll(operations);
         copy.conditions.addAll(others);
         copy.requestId = requestId;
+        copy.retried = retried;
         return copy;
     }
 
@@ -138,6 +141,28 @@ public final class WriteBatch {
     /** As {@link #requestId(byte[])}, with the UTF-8 bytes of a string. */
     public WriteBatch requestId(String id) {
         return requestId(id.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Lets {@link BlockDb#writeAsync} fail with {@link RefusedException.Reason#TABLE_CHANGED}, instead of trying again behind
+     * later batches.
+     *
+     * @hidden
+     */
+    @Internal
+    public WriteBatch withoutRetry() {
+        retried = false;
+        return this;
+    }
+
+    /**
+     * False after {@link #withoutRetry}.
+     *
+     * @hidden
+     */
+    @Internal
+    public boolean isRetried() {
+        return retried;
     }
 
     /** Number of operations. */

@@ -46,7 +46,9 @@ final class RedisWriteBatcher {
 
     /** A batch that clients wait for. */
     private static final class PendingBatch {
-        final WriteBatch batch = new WriteBatch();
+        /** A retry would put it behind later batches. */
+        final WriteBatch batch = new WriteBatch().withoutRetry();
+
         final CompletableFuture<Boolean> committed = new CompletableFuture<>();
         final Set<RedisKey> keys = new HashSet<>();
         final GuardedStore store;

@@ -1,5 +1,6 @@
 package io.blockdb.server.redis;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +12,8 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.StringJoiner;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -53,6 +56,45 @@ class PipelineTest {
             assertEquals("+OK+OK+OK", client.reply() + client.reply() + client.reply());
             assertEquals("1 2 3", RedisServerTest.history(client, "ordered"));
         }
+    }
+
+    /** A batch that was prepared before its table became erasable is refused, while the batches behind it may pass. */
+    @Test
+    void aWriteDoesNotOvertakeOneWhoseTableIsAltered() throws IOException {
+        int count = 90;
+        try (RespClient client = server.connect()) {
+            assertEquals("+OK +OK", client.say("SELECT 5", "SET first 0"));
+            for (int round = 0; round < 60; round++) {
+                String key = "k" + round;
+                server.http("POST", "/api/v1/tables/redis-5", "{\"erasable\":false}");
+                FutureTask<String> altered =
+                        new FutureTask<>(() -> server.http("POST", "/api/v1/tables/redis-5", "{\"erasable\":true}"));
+                new Thread(altered, "alter").start();
+                for (int part = 0; !altered.isDone(); part++) {
+                    assertWrittenInOrder(client, key + "-" + part, count);
+                }
+                assertDoesNotThrow(() -> altered.get());
+            }
+        }
+    }
+
+    /** Sets a key many times in one pipeline. Its history must be the acknowledged values, in their order. */
+    private static void assertWrittenInOrder(RespClient client, String key, int count) throws IOException {
+        StringBuilder commands = new StringBuilder();
+        for (int i = 0; i < count; i++) {
+            commands.append("SET " + key + " " + i + "\r\n");
+        }
+        client.raw(RespClient.latin(commands.toString()));
+        StringJoiner acknowledged = new StringJoiner(" ");
+        for (int i = 0; i < count; i++) {
+            String reply = client.reply();
+            if (reply.equals("+OK")) {
+                acknowledged.add(String.valueOf(i));
+            } else {
+                assertTrue(reply.contains("has become erasable"), reply);
+            }
+        }
+        assertEquals(acknowledged.toString(), RedisServerTest.history(client, key));
     }
 
     @Test

@@ -146,7 +146,9 @@ public final class WritePath {
         commits.commitAsync(prepared.checked(violations.check()), verified, answers, (commit, failure) -> {
             if (failure == null) {
                 future.complete(written(Objects.requireNonNull(commit)));
-            } else if (failure instanceof RefusedException e && e.reason() == RefusedException.Reason.TABLE_CHANGED) {
+            } else if (failure instanceof RefusedException e
+                    && e.reason() == RefusedException.Reason.TABLE_CHANGED
+                    && batch.isRetried()) {
                 commitAgain(commits, batch, verified, answers, future);
             } else {
                 future.completeExceptionally(failure instanceof RefusedException e ? violations.explained(e) : failure);

@@ -70,40 +70,41 @@
     <!-- The tests of all modules note here which of them were skipped, and why. -->
     <blockdb.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</blockdb.skipped>
 
-    <archunit.version>1.5.0</archunit.version>
-    <asm.version>9.10.1</asm.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <archunit.version>1.5.1</archunit.version>
+    <asm.version>9.11.1</asm.version>
+    <awssdk.version>2.61.7</awssdk.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <checker-qual.version>3.55.1</checker-qual.version>
+    <checker-qual.version>4.4.0</checker-qual.version>
     <chronicle-bytes.version>2026.4</chronicle-bytes.version>
     <errorprone.version>2.42.0</errorprone.version>
     <grpc.version>1.85.1</grpc.version>
     <h2-mvstore.version>2.4.240</h2-mvstore.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.23.0</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <!-- The oldest one that the libraries work with, that of Spring Boot 3.2. -->
     <jackson.oldest.version>2.15.4</jackson.oldest.version>
     <javalin.version>7.3.0</javalin.version>
     <jedis.version>8.0.2</jedis.version>
-    <jetty.version>12.1.15</jetty.version>
-    <jline.version>4.6.0</jline.version>
+    <jetty.version>12.1.16</jetty.version>
+    <jline.version>4.7.1</jline.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <junit.version>5.14.4</junit.version>
+    <junit.version>5.14.5</junit.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <lit-html.version>3.3.2</lit-html.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
-    <logback.version>1.6.8</logback.version>
-    <lz4.version>1.14.1</lz4.version>
+    <logback.version>1.6.10</logback.version>
+    <lz4.version>1.16.0</lz4.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <commons-io.version>2.22.0</commons-io.version>
-    <micrometer.version>1.17.3</micrometer.version>
-    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.15</postgresql.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <rocksdbjni.version>11.8.1</rocksdbjni.version>
     <slf4j.version>2.0.20</slf4j.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
@@ -313,6 +314,12 @@
             <artifactId>jetty-ee10-annotations</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <!-- Javalin asks for an older one, for which scanners report CVE-2026-53914. -->
+      <dependency>
+        <groupId>org.jetbrains.kotlin</groupId>
+        <artifactId>kotlin-stdlib</artifactId>
+        <version>${kotlin.version}</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>
@@ -604,7 +611,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

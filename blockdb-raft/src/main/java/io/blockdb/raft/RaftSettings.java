@@ -82,8 +82,8 @@ final class RaftSettings {
         // AppendQueue does this job. The queue of Ratis confirms a request unwritten if it begins like one that is
         // queued.
         set(properties, "log.append-entries.compose.enabled", "false");
-        // By default a JVM that pauses for a minute closes its server for good.
-        set(properties, "close.threshold", "1d");
+        // By default a JVM that pauses for a minute closes its server for good. A machine can be suspended for weeks.
+        set(properties, "close.threshold", "36500d");
         set(properties, "retrycache.expirytime", "10s");
         return properties;
     }

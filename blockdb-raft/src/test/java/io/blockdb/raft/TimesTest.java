@@ -181,6 +181,15 @@ class TimesTest {
     }
 
     @Test
+    void noPauseOfTheJvmClosesRaft() throws IOException {
+        try (Members members = new Members(root, "a")) {
+            RaftProperties settings = RaftSettings.of(members.config("a", List.of(), false), root.resolve("raft"));
+            long days = RaftServerConfigKeys.closeThreshold(settings).toLong(TimeUnit.DAYS);
+            assertTrue(days > 3653, "Raft closes after a pause of " + days + " days");
+        }
+    }
+
+    @Test
     void theLeaderKeepsTryingToReachAnAbsentMember() throws IOException {
         try (Members members = new Members(root, "a")) {
             RaftProperties settings = RaftSettings.of(members.config("a", List.of(), false), root.resolve("raft"));

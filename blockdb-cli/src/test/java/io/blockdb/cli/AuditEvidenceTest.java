@@ -41,6 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** How {@code audit} treats honest, unreadable and remembered evidence. {@link LyingOperatorTest} has the lies. */
 class AuditEvidenceTest {
+    private static final SigningKey SECOND_SIGNER = SigningKey.of(new byte[SigningKey.SEED_LENGTH]);
+
     @TempDir
     private Path temp;
 
@@ -90,6 +92,45 @@ class AuditEvidenceTest {
             assertFalse(scene.audit("--bucket", bucket, "--full").done().contains("memory"));
             assertTrue(s3.requests().size() > 22);
         }
+    }
+
+    @Test
+    void anchorsFromBeforeASecondMemberAreNotLate() throws Exception {
+        scene.s3.dateBack(Duration.ofDays(3));
+        scene.upload(scene.write("alone", Duration.ofDays(-3)));
+        scene.s3.dateBack(Duration.ZERO);
+        Checkpoint newest = scene.write("together");
+        String[] twoSigners = twoSigners(newest);
+
+        Result tooFew = scene.auditBucket(twoSigners);
+        assertSays(NO, "Nothing is proved", tooFew);
+        assertTrue(tooFew.err().contains("2 are needed"), tooFew.err());
+
+        uploadWithSecondSigner(newest);
+        String verdict = scene.auditBucket(twoSigners).done();
+        assertFalse(verdict.contains("is dated"), verdict);
+    }
+
+    @Test
+    void aThresholdHidesNoMisdatedBlock() throws Exception {
+        scene.s3.dateBack(Duration.ofHours(3));
+        scene.upload(scene.write("ahead"));
+        scene.s3.dateBack(Duration.ZERO);
+        Checkpoint newest = scene.write("together");
+        uploadWithSecondSigner(newest);
+
+        assertSays(NO, "later than its anchor", scene.auditBucket(twoSigners(newest)));
+    }
+
+    private static String[] twoSigners(Checkpoint checkpoint) {
+        return new String[] {
+            "--key", SECOND_SIGNER.verifierKey(checkpoint.origin()).toString(), "--threshold", "2"
+        };
+    }
+
+    private void uploadWithSecondSigner(Checkpoint checkpoint) throws IOException {
+        scene.upload(checkpoint.withSignaturesOf(Checkpoint.sign(
+                checkpoint.origin(), checkpoint.treeSize(), checkpoint.root(), List.of(SECOND_SIGNER))));
     }
 
     @Test

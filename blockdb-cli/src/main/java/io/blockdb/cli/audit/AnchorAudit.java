@@ -57,6 +57,9 @@ final class AnchorAudit {
     /** For each memory that was read, the number of blocks of its checkpoint. */
     private final Map<AuditMemory, Long> recalled = new HashMap<>();
 
+    /** Of each kind, the largest checkpoint that trusted signers have signed, but too few. */
+    private final Map<Kind, Uncounted> belowThreshold = new EnumMap<>(Kind.class);
+
     /** Why the stamps cannot be compared with those of earlier audits, or null. */
     private @Nullable String forgotten;
 
@@ -70,6 +73,12 @@ final class AnchorAudit {
     private long warnings;
 
     private record Conflict(Checkpoint checkpoint, boolean trusted, String text) {}
+
+    private record Uncounted(long size, String where, String reason) {
+        Uncounted larger(Uncounted other) {
+            return other.size > size ? other : this;
+        }
+    }
 
     /** Reading that may fail. */
     interface Step {
@@ -208,22 +217,32 @@ final class AnchorAudit {
         if (!compare(kind, where, found.checkpoint(), untrusted == null) || found.size() == 0) {
             return;
         }
-        if (untrusted != null) {
-            warn(where + " does not count: " + untrusted
-                    + ". After a rotation, give the output of 'key list' as --key");
+        if (untrusted != null && refusal(trusted.ofAnySigner(), found.checkpoint()) != null) {
+            warnOfSignatures(where, untrusted);
             return;
         }
         AuditSource source = source(kind);
-        if (found.size() > source.rememberedBlocks()) {
-            Instant anchored = found.time();
-            if (anchored != null) {
-                withTimes(() -> compareTimes(source, found.size(), anchored));
-            }
+        boolean isNew = found.size() > source.rememberedBlocks();
+        Instant anchored = found.time();
+        if (isNew && anchored != null) {
+            withTimes(() -> compareTimes(source, found.size(), anchored));
+            source.date(found);
+        }
+        if (untrusted != null) {
+            // The database may have had fewer members then. The anchor still shows when these blocks existed.
+            belowThreshold.merge(kind, new Uncounted(found.size(), where, untrusted), Uncounted::larger);
+            return;
+        }
+        if (isNew) {
             source.count(found);
         }
         if (kind != Kind.BUCKET || (lockedUntil != null && lockedUntil.isAfter(now.plus(rules.minLock())))) {
             source.bind(found, lockedUntil);
         }
+    }
+
+    private void warnOfSignatures(String where, String reason) {
+        warn(where + " does not count: " + reason + ". After a rotation, give the output of 'key list' as --key");
     }
 
     /** Whether the ledger was shown to continue a checkpoint. If it was shown not to, it is convicted. */
@@ -334,7 +353,7 @@ final class AnchorAudit {
         if (rules.isAhead(newest, anchored)) {
             source.ahead = TimeGap.newer(source.ahead, new TimeGap(size - 1, newest, anchored));
         }
-        DatedCheckpoint previous = source.last;
+        DatedCheckpoint previous = source.dated;
         long from = previous == null ? 0 : previous.size();
         // Only the newest checkpoint of a witness is known, not the first that covered a block.
         if (size <= from || source.kind == Kind.WITNESSES) {
@@ -402,6 +421,10 @@ final class AnchorAudit {
             unchecked("the roots of the key list", e);
         }
         for (AuditSource source : sources.values()) {
+            Uncounted uncounted = belowThreshold.get(source.kind);
+            if (uncounted != null && (source.last == null || source.last.size() < uncounted.size())) {
+                warnOfSignatures(uncounted.where(), uncounted.reason());
+            }
             if (conflict == null) {
                 judgeCover(source);
                 judgeGaps(source);

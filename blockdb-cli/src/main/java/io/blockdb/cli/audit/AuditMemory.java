@@ -54,6 +54,7 @@ record AuditMemory(Path directory, AuditSource.Kind kind, String address, String
             source.checkpoints = Long.parseLong(stored.getProperty("checkpoints", ""));
             source.first = checkpoint(stored, "first");
             source.last = last;
+            source.dated = last;
             source.late = gap(stored, "late");
             source.ahead = gap(stored, "ahead");
             source.remembered = new Remembered(time(stored, "audited"), source.checkpoints, last.size());

@@ -91,7 +91,11 @@ final class AuditSource {
     @Nullable
     Instant lockedUntil;
 
-    /** The time of the newest block of {@link #last}, if it was read. */
+    /** The largest checkpoint that dates its blocks. For that, one trusted signer is enough. */
+    @Nullable
+    DatedCheckpoint dated;
+
+    /** The time of the newest block of {@link #dated}, if it was read. */
     @Nullable
     Instant lastBlockTime;
 
@@ -119,6 +123,12 @@ final class AuditSource {
     /** The number of blocks up to which an earlier audit has read this evidence. */
     long rememberedBlocks() {
         return remembered == null ? 0 : remembered.blocks();
+    }
+
+    void date(DatedCheckpoint found) {
+        if (found.replacesLargest(dated)) {
+            dated = found;
+        }
     }
 
     void count(DatedCheckpoint found) {

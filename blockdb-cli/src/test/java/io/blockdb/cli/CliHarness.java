@@ -25,10 +25,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Runs commands on one directory within this process, but with the behaviour of a separate process. */
-final class CliHarness {
+public final class CliHarness {
     /** The exit code and output of a command. */
-    record Result(int exit, byte[] outBytes, String err) {
-        String out() {
+    public record Result(int exit, byte[] outBytes, String err) {
+        public String out() {
             return new String(outBytes, StandardCharsets.UTF_8);
         }
 
@@ -63,7 +63,7 @@ final class CliHarness {
     private String terminals = "";
     private InstantSource clock = InstantSource.system();
 
-    CliHarness(Path directory) {
+    public CliHarness(Path directory) {
         this.directory = directory;
         environment.put("BLOCKDB_DATA_DIR", directory.toString());
     }
@@ -72,7 +72,7 @@ final class CliHarness {
         return directory;
     }
 
-    CliHarness set(String variable, String value) {
+    public CliHarness set(String variable, String value) {
         environment.put(variable, value);
         return this;
     }
@@ -81,7 +81,7 @@ final class CliHarness {
         return environment.getOrDefault(name, "");
     }
 
-    CliHarness unset(String variable) {
+    public CliHarness unset(String variable) {
         environment.remove(variable);
         return this;
     }
@@ -105,7 +105,7 @@ final class CliHarness {
         return this;
     }
 
-    Result run(String... arguments) {
+    public Result run(String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         int exit = run(out, err, arguments);

@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import io.blockdb.cli.years.MovableClock;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,25 +11,25 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Starts processes of the packaged launcher with a minimal environment, on the JDK that runs the test. */
-final class Launched {
+public final class Launched {
     /** The launcher. */
-    static final String CLI = Path.of(System.getProperty("blockdb.distribution", "../target/blockdb"))
+    public static final String CLI = Path.of(System.getProperty("blockdb.distribution", "../target/blockdb"))
             .toAbsolutePath()
             .resolve("bin/blockdb-cli")
             .toString();
 
     /** The second compiler would take half of the processor time of a process that lives for seconds. */
-    static final String SHORT_LIFE = "-XX:TieredStopAtLevel=1";
+    public static final String SHORT_LIFE = "-XX:TieredStopAtLevel=1";
 
     /** The exit code and output of a process. */
-    record Outcome(int exit, String out, String err) {}
+    public record Outcome(int exit, String out, String err) {}
 
     private Launched() {}
 
     /** Prepares a process whose standard error is discarded. It uses the class-data archive if the build made one. */
-    static ProcessBuilder prepare(String... command) {
+    public static ProcessBuilder prepare(String... command) {
         ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().clear();
+        builder.environment().keySet().retainAll(MovableClock.inheritedVariables());
         builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");
         builder.environment()
                 .putAll(Map.of(
@@ -81,7 +82,7 @@ final class Launched {
     }
 
     /** Runs a process to its end. */
-    static Outcome run(ProcessBuilder builder) throws Exception {
+    public static Outcome run(ProcessBuilder builder) throws Exception {
         Path out = Files.createTempFile("launched", ".out");
         Path err = Files.createTempFile("launched", ".err");
         try {

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A PostgreSQL server of a test's own, on a port of the loopback. */
-final class PostgresProcess implements AutoCloseable {
+public final class PostgresProcess implements AutoCloseable {
 
     static final Pattern URL_IN_MANUAL = Pattern.compile("postgresql://ann@localhost:5432/\\w+");
     static final String PASSWORD = "p@ss+word";
@@ -35,7 +35,7 @@ final class PostgresProcess implements AutoCloseable {
     private final int port = Ports.reserve();
     private Process process;
 
-    PostgresProcess() throws Exception {
+    public PostgresProcess() throws Exception {
         this(null);
     }
 
@@ -146,16 +146,16 @@ final class PostgresProcess implements AutoCloseable {
         return port;
     }
 
-    String url() {
+    public String url() {
         return "postgresql://ann:" + PASSWORD.replace("@", "%40") + "@127.0.0.1:" + port + "/postgres";
     }
 
-    Connection connect() throws SQLException {
+    public Connection connect() throws SQLException {
         return DriverManager.getConnection("jdbc:postgresql://127.0.0.1:" + port + "/postgres", "ann", PASSWORD);
     }
 
     /** Runs SQL. Returns a line for each row, with bars between the cells. */
-    static String query(Connection connection, String sql) throws SQLException {
+    public static String query(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             StringJoiner rows = new StringJoiner("\n");
             for (ResultSet result = statement.execute(sql) ? statement.getResultSet() : null;

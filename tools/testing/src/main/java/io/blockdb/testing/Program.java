@@ -17,6 +17,7 @@ public enum Program {
     CHROMIUM("chromium", List.of("chromium", "chromium-browser", "google-chrome"), "--version"),
     CURL("curl", List.of("curl"), "--version"),
     DPKG_DEB("dpkg", List.of("dpkg-deb"), "--version"),
+    GCC("gcc libc6-dev", List.of("gcc"), "--version"),
     /** With the sources of sumdb. Debian's comes first, because its standard library is compiled already. */
     GO(
             "golang-go golang-golang-x-mod-dev",

@@ -1,0 +1,40 @@
+package io.blockdb.cli.years;
+
+import static io.blockdb.testing.Await.await;
+
+import io.blockdb.client.BlockDbClient;
+import java.io.IOException;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+
+/** A database together with the model that it must equal. */
+record Books(Deployment database, Model model, Secrets secrets) {
+    Books(Deployment database, Model model) {
+        this(database, model, new Secrets(database));
+    }
+
+    /** Each member has the histories of the model. One member, which the seed chooses, also lists all records. */
+    void assertContent(Random random) throws IOException {
+        Machine listing = database.machines.get(random.nextInt(database.machines.size()));
+        for (Machine machine : database.machines) {
+            try (BlockDbClient client =
+                    database.client("root", List.of(machine)).build()) {
+                model.assertHistories(client);
+                model.assertIndex(client, Application.CUSTOMERS);
+                model.assertIndex(client, Application.VISITS);
+                if (machine.equals(listing)) {
+                    model.assertRecords(client);
+                }
+            }
+        }
+    }
+
+    /** No erased value stays on a disk or in the backup. The same search finds each other value in all of these places. */
+    void awaitOnlyErasedValuesGone() {
+        Set<String> readable = model.secrets(false);
+        await(() -> secrets.storesWithout(readable), List::isEmpty);
+        Set<String> erased = model.secrets(true);
+        await(() -> secrets.placesOf(erased), List::isEmpty);
+    }
+}

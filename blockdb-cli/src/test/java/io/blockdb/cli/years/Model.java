@@ -1,0 +1,169 @@
+package io.blockdb.cli.years;
+
+import static io.blockdb.testing.Await.await;
+import static java.util.stream.Collectors.toSet;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.Find;
+import io.blockdb.client.Key;
+import io.blockdb.client.Revision;
+import io.blockdb.client.Row;
+import io.blockdb.client.Scan;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/** What a database must contain. It learns only from what the company does, and never from an answer. */
+final class Model {
+    /** Of the records of a campaign, only each 5,000th has its history read. A scan compares them all. */
+    private static final Pattern WITHOUT_HISTORY = Pattern.compile(Application.CAMPAIGN + "(?!\\d*[05]000$).*");
+
+    /**
+     * One write of a key.
+     *
+     * @param value the fields of its JSON; empty for a delete
+     * @param author as the ledger has it, but with the name of the principal in place of its id
+     */
+    private record Entry(Map<String, Object> value, String author, Instant time, boolean erased) {
+        Object shown() {
+            return erased ? "erased" : value.isEmpty() ? "deleted" : value;
+        }
+
+        Entry erase() {
+            return new Entry(value, author, time, !value.isEmpty());
+        }
+    }
+
+    /** The histories by table and key, the oldest entry first. */
+    private final Map<String, Map<String, List<Entry>>> tables = new TreeMap<>();
+
+    void put(Key key, Map<String, Object> value, String author) {
+        history(key).add(new Entry(Map.copyOf(value), author, Instant.now(), false));
+    }
+
+    void delete(Key key, String author) {
+        put(key, Map.of(), author);
+    }
+
+    void erase(Key key) {
+        history(key).replaceAll(Entry::erase);
+    }
+
+    /** Erases the values of a table that are older than a period, unless their key is held. */
+    void eraseOlder(String table, Duration period, Predicate<String> held) {
+        Instant limit = Instant.now().minus(period);
+        table(table)
+                .forEach((key, history) -> history.replaceAll(
+                        entry -> entry.time.isBefore(limit) && !held.test(key) ? entry.erase() : entry));
+    }
+
+    /** The model of a database that has imported the newest values of this one just now. */
+    Model importedBy(String author) {
+        Model next = new Model();
+        tables.forEach((table, records) -> records.forEach((key, history) -> {
+            Entry newest = newest(history);
+            if (!newest.erased && !newest.value.isEmpty()) {
+                next.put(Key.of(table, key), newest.value, author);
+            }
+        }));
+        return next;
+    }
+
+    /** The {@link Secrets} of the values that are erased, or of those that are not. */
+    Set<String> secrets(boolean erased) {
+        return tables.values().stream()
+                .flatMap(records -> records.values().stream())
+                .flatMap(List::stream)
+                .filter(entry -> entry.erased == erased && entry.value.containsKey(Secrets.FIELD))
+                .map(entry -> Secrets.of(entry.value))
+                .collect(toSet());
+    }
+
+    /** Waits until the server has erased what the model has erased in a write-once table. */
+    void awaitErasures(BlockDbClient client, String table) {
+        table(table).forEach((key, history) -> {
+            if (newest(history).erased && !WITHOUT_HISTORY.matcher(key).matches()) {
+                await(
+                        "retention erases " + key,
+                        () -> client.history(Key.of(table, key))
+                                        .iterator()
+                                        .next()
+                                        .value()
+                                == null);
+            }
+        });
+    }
+
+    /** Compares all records of all tables. */
+    void assertRecords(BlockDbClient client) {
+        tables.forEach((table, records) -> {
+            Iterator<Row> rows = client.scan(Scan.of(table).pageSize(1000)).iterator();
+            records.forEach((key, history) -> {
+                if (!newest(history).value.isEmpty()) {
+                    assertTrue(rows.hasNext(), () -> table + " lacks " + key);
+                    Row row = rows.next();
+                    assertEquals(key, row.key().text(), table);
+                    assertEquals(newest(history).shown(), row.value() == null ? "erased" : row.json(), row::toString);
+                }
+            });
+            assertFalse(rows.hasNext(), () -> "nobody has written " + rows.next());
+        });
+    }
+
+    /** Compares the values, authors and times of the histories. */
+    void assertHistories(BlockDbClient client) {
+        tables.forEach((table, records) -> records.forEach((key, history) -> {
+            if (WITHOUT_HISTORY.matcher(key).matches()) {
+                return;
+            }
+            List<Revision> found = new ArrayList<>();
+            client.history(Key.of(table, key)).forEach(found::add);
+            Supplier<String> both = () -> table + " " + key + ": expected " + history + ", found " + found;
+            assertEquals(history.size(), found.size(), both);
+            for (int i = 0; i < found.size(); i++) {
+                Entry expected = history.get(i);
+                Revision entry = found.get(i);
+                assertEquals(
+                        expected.shown(),
+                        entry.deletion() ? "deleted" : entry.value() == null ? "erased" : entry.json(),
+                        both);
+                assertEquals(
+                        expected.author,
+                        entry.authorName() + entry.author().replaceFirst("^\\p{XDigit}{16}", ""),
+                        both);
+                assertEquals(0, Duration.between(expected.time, entry.time()).toHours(), both);
+            }
+        }));
+    }
+
+    /** Compares what the index of a table's secrets finds. */
+    void assertIndex(BlockDbClient client, String table) {
+        long readable = table(table).values().stream()
+                .filter(history -> newest(history).shown() instanceof Map)
+                .count();
+        assertEquals(readable, client.count(Find.in(table).where(Secrets.FIELD + " >= \"a\"")), table);
+    }
+
+    private Map<String, List<Entry>> table(String name) {
+        return tables.computeIfAbsent(name, absent -> new TreeMap<>());
+    }
+
+    private List<Entry> history(Key key) {
+        return table(key.table()).computeIfAbsent(key.text(), absent -> new ArrayList<>());
+    }
+
+    private static Entry newest(List<Entry> history) {
+        return history.get(history.size() - 1);
+    }
+}

@@ -105,7 +105,11 @@ public final class PatchedRpc implements RpcType {
     private record Outgoing(RaftServer server, GrpcServices transport) implements InvocationHandler {
         @Override
         public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
-            syncVote(server, arguments == null ? null : arguments[0]);
+            Object message = arguments == null ? null : arguments[0];
+            if (message instanceof RequestVoteRequestProto vote) {
+                ElectionLock.install(division(server, vote.getServerRequest()));
+            }
+            syncVote(server, message);
             return call(transport, method, arguments);
         }
     }
@@ -128,7 +132,7 @@ public final class PatchedRpc implements RpcType {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
-    private static @Nullable Object call(Object target, Method method, Object @Nullable [] arguments) throws Throwable {
+    static @Nullable Object call(Object target, Method method, Object @Nullable [] arguments) throws Throwable {
         try {
             return method.invoke(target, arguments);
         } catch (InvocationTargetException e) {

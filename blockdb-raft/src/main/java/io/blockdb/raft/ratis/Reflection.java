@@ -36,6 +36,16 @@ final class Reflection {
                         .allMatch(i -> boxed.parameterType(i).isInstance(arguments[i]));
     }
 
+    static Object get(Object target, String name) {
+        try {
+            Field field = target.getClass().getDeclaredField(name);
+            field.setAccessible(true);
+            return field.get(target);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this version of Ratis has no field " + name, e);
+        }
+    }
+
     static void set(Object target, String name, Object value) {
         try {
             Field field = target.getClass().getDeclaredField(name);

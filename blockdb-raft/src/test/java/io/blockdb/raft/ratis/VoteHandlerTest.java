@@ -1,15 +1,19 @@
 package io.blockdb.raft.ratis;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -85,6 +89,32 @@ final class VoteHandlerTest {
         assertFalse(preVotes("unknown", SAME));
         assertSame(started, timerStart());
         assertEquals(3, voter.getInfo().getCurrentTerm());
+    }
+
+    /** The test holds the lock, as the answer to another candidate does. Meanwhile b grants the voter's own pre-vote. */
+    @Test
+    @SuppressWarnings("SynchronizeOnNonFinalField") // only the set-up assigns it
+    void aCandidateDoesNotVoteForItselfWhileItAnswersAnother() throws Exception {
+        Thread election;
+        synchronized (voter) {
+            Reflection.call(voter, "changeToCandidate", false);
+            var running = (AtomicReference<?>) Reflection.get(Reflection.call(voter, "getRole"), "leaderElection");
+            election = (Thread) Reflection.get(running.get(), "daemon");
+            await(
+                    "the election goes on after its pre-vote",
+                    () -> waitsForThisThread(election) || voter.getInfo().getCurrentTerm() > 2);
+            assertEquals(2, voter.getInfo().getCurrentTerm());
+            Reflection.call(voter, "changeToFollowerAndPersistMetadata", 3L, false, "another candidate");
+        }
+        election.join();
+        assertEquals(3, voter.getInfo().getCurrentTerm());
+        assertTrue(votes("c", 3, SAME));
+    }
+
+    private static boolean waitsForThisThread(Thread other) {
+        return Stream.of(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false, 0))
+                .anyMatch(thread -> thread.getThreadName().equals(other.getName())
+                        && Thread.currentThread().getName().equals(thread.getLockOwnerName()));
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.blockdb.client.Key;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -64,8 +65,14 @@ final class Compliance {
     /** Erases all values of a record. As soon as the command says that they are gone everywhere, that must be true. */
     void erase(Books books, Key key) throws Exception {
         for (String command : erasures(books.database(), key)) {
+            // Each member is asked in turn. The backup collects erasures for a minute, unless somebody waits at the
+            // leader.
+            List<Machine> asked = new ArrayList<>(books.database().machines);
             await(
-                    () -> books.database().admin().json("%s", command),
+                    () -> {
+                        Collections.rotate(asked, 1);
+                        return books.database().admin(asked.get(0)).json("%s --wait 2", command);
+                    },
                     report -> report.path("erased_everywhere").asBoolean(true)
                             && !report.path("backup_pending").asBoolean());
         }

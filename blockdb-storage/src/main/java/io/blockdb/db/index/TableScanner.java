@@ -32,6 +32,9 @@ public final class TableScanner {
     private final boolean readOnly;
     private final ChunkCache chunks;
 
+    /** The last point that {@link #pointAt} took from the ledger. All tables of a round ask for it, and each would read its block. */
+    private volatile LedgerPoint lastPoint = Ledger.GENESIS;
+
     /**
      * The next entries of a table.
      *
@@ -133,7 +136,15 @@ public final class TableScanner {
     /** As {@link Ledger#pointAt}, from the cache if possible. */
     public LedgerPoint pointAt(long height) throws IOException {
         LedgerBlock before = chunks.blockAt(height - 1);
-        return before != null ? before.pointBehind() : ledger.pointAt(height);
+        if (before != null) {
+            return before.pointBehind();
+        }
+        LedgerPoint point = lastPoint;
+        if (point.blocks() != height) {
+            point = ledger.pointAt(height);
+            lastPoint = point;
+        }
+        return point;
     }
 
     /** The first point with at least this number of entries. The ledger must have that many. */

@@ -14,7 +14,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -23,6 +25,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Servers with TLS: which certificates a command trusts, and which it presents. */
 @Timeout(120)
@@ -38,35 +42,40 @@ class RemoteTlsTest {
 
     @BeforeAll
     static void makeCertificates() throws Exception {
-        server = identity(temp, "server", "EC");
+        server = identity(temp, "server", "EC", List.of("-ext", "bc=ca:true"));
         client = identity(temp, "client", "RSA");
     }
 
     /** A key with its own certificate, also written in PEM. */
     static KeyStore identity(Path temp, String name, String algorithm) throws Exception {
+        return identity(temp, name, algorithm, List.of());
+    }
+
+    private static KeyStore identity(Path temp, String name, String algorithm, List<String> options) throws Exception {
         Path file = temp.resolve(name + ".p12");
-        Process keytool = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "keytool")
-                                .toString(),
-                        "-J-XX:TieredStopAtLevel=1",
-                        "-J-Djdk.security.defaultKeySize=RSA:2048", // longer keys take seconds to make
-                        "-genkeypair",
-                        "-alias",
-                        name,
-                        "-keyalg",
-                        algorithm,
-                        "-dname",
-                        "CN=" + name,
-                        "-ext",
-                        "san=dns:localhost",
-                        "-validity",
-                        "2",
-                        "-storetype",
-                        "PKCS12",
-                        "-keystore",
-                        file.toString(),
-                        "-storepass",
-                        new String(PASSWORD))
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-J-XX:TieredStopAtLevel=1",
+                "-J-Djdk.security.defaultKeySize=RSA:2048", // longer keys take seconds to make
+                "-genkeypair",
+                "-alias",
+                name,
+                "-keyalg",
+                algorithm,
+                "-dname",
+                "CN=" + name,
+                "-ext",
+                "san=dns:localhost",
+                "-validity",
+                "2",
+                "-storetype",
+                "PKCS12",
+                "-keystore",
+                file.toString(),
+                "-storepass",
+                new String(PASSWORD)));
+        command.addAll(options);
+        Process keytool = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(temp.resolve(name + ".log").toFile())
                 .start();
@@ -101,8 +110,12 @@ class RemoteTlsTest {
     }
 
     private static ScriptedServer start(boolean needClient) throws Exception {
+        return start(server, needClient);
+    }
+
+    private static ScriptedServer start(KeyStore identity, boolean needClient) throws Exception {
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keys.init(server, PASSWORD);
+        keys.init(identity, PASSWORD);
         KeyStore trusted = KeyStore.getInstance("PKCS12");
         trusted.load(null, null);
         trusted.setCertificateEntry("client", client.getCertificate("client"));
@@ -146,6 +159,19 @@ class RemoteTlsTest {
                 assertTrue(result.err().contains("--tls-cert and --tls-key the client certificate"), result.err());
             }
             assertEquals(0, secure.asked().size());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"old, -10d, has expired", "early, +10d, is not valid yet"})
+    void aCertificateOutsideItsTimeIsNamed(String name, String begin, String expected) throws Exception {
+        Files.copy(temp.resolve("server.p12"), temp.resolve(name + ".p12"));
+        KeyStore issued = identity(temp, name, "EC", List.of("-signer", "server", "-startdate", begin));
+        issued.deleteEntry("server");
+        try (ScriptedServer secure = start(issued, false)) {
+            Result result = cli().run("--url", secure.url(), "--tls-ca", file("server.crt"), "get", "k");
+            assertEquals(3, result.exit());
+            assertTrue(result.err().contains("its certificate " + expected), result.err());
         }
     }
 

@@ -15,6 +15,8 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.UnknownHostException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -254,11 +256,15 @@ public final class SocketTransport implements Transport {
         boolean plain = e instanceof SSLException && cause.contains("nrecognized SSL message");
         String at = "the server at " + ApiConnection.hostAndPort(server);
         String unknown = request.method().equals("GET") ? "" : "; it is not known whether the request was carried out";
+        String outdated = validityProblem(e);
         String message;
         if (e instanceof UnknownHostException) {
             message = "cannot reach " + at + ": there is no such host; check --url";
         } else if (plain) {
             message = at + " does not use TLS: use http:// instead of https://";
+        } else if (outdated != null) {
+            message = "cannot set up TLS with " + at + ": its certificate " + outdated
+                    + ". Check this machine's clock, or renew the server's certificate";
         } else if (e instanceof SSLException && !neverSent) {
             boolean untrusted = cause.contains("PKIX path building failed");
             message = "cannot set up TLS with " + at + ": "
@@ -279,6 +285,19 @@ public final class SocketTransport implements Transport {
                         ? CallException.Kind.UNUSABLE
                         : CallException.Kind.UNANSWERED;
         return new CallException(kind, request, message, e);
+    }
+
+    /** Why a certificate is not valid at this time; null if a failure has another cause. */
+    private static @Nullable String validityProblem(Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CertificateExpiredException) {
+                return "has expired (" + cause.getMessage() + ")";
+            }
+            if (cause instanceof CertificateNotYetValidException) {
+                return "is not valid yet (" + cause.getMessage() + ")";
+            }
+        }
+        return null;
     }
 
     private String unreached(String at, String cause) {

@@ -204,6 +204,7 @@ final class BackupTest {
         assertTrue(result.out().startsWith("Restored 22 blocks with 23 entries to "), result.out());
         assertTrue(result.out().contains("signed by a key that you gave"), result.out());
         assertTrue(result.err().contains("the backup has no private key"), result.err());
+        assertTrue(result.err().contains("a write here forks the ledger"), result.err());
         assertEquals("on\n", restored().run("get", "later").done());
         restored().run("put", "more", "1").done();
         assertEquals(ExitCode.DONE, restored().run("verify").exit());

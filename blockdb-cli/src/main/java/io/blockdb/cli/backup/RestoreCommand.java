@@ -254,16 +254,21 @@ public final class RestoreCommand extends SentenceCommand {
                             + ". So the database is read-only. To write to it, which forks the ledger, delete "
                             + Text.printable(directory.resolve("PAST").toString()));
         } else {
-            messages()
-                    .note(newest + ". If the original wrote later ones, a write here forks the ledger: their"
-                            + " receipts, anchors and witnesses will contradict it. "
-                            + (detached ? "Use this copy only for trials" : "Make sure that the original has stopped"));
+            warnOfFork(newest);
         }
         if (report.unfinished()) {
             messages()
                     .note(
                             "the backup has blocks after its newest restore point. If no server is writing them now, --salvage takes or lists them");
         }
+    }
+
+    /** @param newest says where the restored blocks end */
+    private void warnOfFork(String newest) {
+        messages()
+                .note(newest + ". If the original wrote later ones, a write here forks the ledger: their"
+                        + " receipts, anchors and witnesses will contradict it. "
+                        + (detached ? "Use this copy only for trials" : "Make sure that the original has stopped"));
     }
 
     /** @param result null for a copy without {@code --drop-unsigned} */
@@ -299,6 +304,8 @@ public final class RestoreCommand extends SentenceCommand {
         keys.notes(reports).forEach(messages()::note);
         if (result != null) {
             printNotes(result, directory);
+        } else {
+            warnOfFork("a copy has only the blocks from before it was made");
         }
         if (reports.size() > 1) {
             messages().note("a server on this directory needs --shards " + reports.size());

@@ -103,6 +103,7 @@ final class KeyListCommandTest {
             assertSays(0, "✓", cli.run("check", proof, "--key", list, "--consistency", proofFor(proof, list)));
         }
         for (String proof : List.of(path("state"), path("evidence"))) {
+            assertSays(0, "Only a new file proves all", cli.run("check", proof, "--key", list));
             CliHarness.Result checked = cli.run("check", proof, "--key", list, "--consistency", proofFor(proof, list));
             assertInPart(checked);
             assertTrue(checked.out().contains("a seal or a confirmation")

@@ -85,6 +85,7 @@ final class RetiredKeys implements RetiredKeyPolicy {
                 reason -> lines.add("  Not proved: that it was signed before the key ended. The " + reason + "."));
         if (lacksProof) {
             lines.add("  " + advice() + ".");
+            lines.add("  For evidence or a proof of state, that proves only the entries. Only a new file proves all.");
         } else {
             lines.add("  Ask the owner for a new file, which a current key signs.");
         }

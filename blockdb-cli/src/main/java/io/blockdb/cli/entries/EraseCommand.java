@@ -222,7 +222,8 @@ public final class EraseCommand extends RecordsCommand {
             throw new UsageException(
                     "--due follows the rules of all tables: it takes no KEY, and no option but --output");
         }
-        root().requireDirectory("--due", "a server erases old values by itself");
+        root().requireDirectory(
+                        "--due", "a server erases old values by itself. Without a cluster, you can stop it and use -d");
         long erased = database().signing(Database::eraseDue);
         if (format == OutputFormat.TABLE) {
             out().line("Erased " + CountFormat.format(erased) + (erased == 1 ? " value" : " values"));

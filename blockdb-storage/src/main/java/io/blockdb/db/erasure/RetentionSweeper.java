@@ -180,7 +180,8 @@ public final class RetentionSweeper {
             return overdue <= 0
                     ? StepResult.moreIf(overdue < 0)
                     : StepResult.paused("the clock is, or has just been, more than a week ahead of the block before."
-                            + " If the clock is right, erasing goes on within a day, or at once with 'erase --due'");
+                            + " If the clock is right, erasing goes on after a day without a restart, or a day after"
+                            + " the next write. Without a cluster, you can also stop the server and run 'erase --due'");
         }
         Erased erased = erase(view, tasks.stream().filter(task -> !rests(task)).toList());
         if (erased.refusal != null) {

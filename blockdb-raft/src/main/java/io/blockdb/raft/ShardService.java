@@ -2,9 +2,9 @@ package io.blockdb.raft;
 
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.raft.calls.Calls;
-import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.placement.ShardLocator;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.blockdb.shards;
 
 import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
-import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;

@@ -2,7 +2,7 @@ package io.blockdb.shards;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.OutcomeUnknownException;
-import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.service.NotServedException;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;

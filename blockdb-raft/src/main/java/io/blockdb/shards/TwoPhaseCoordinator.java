@@ -15,7 +15,7 @@ import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.calls.BlockingCalls;
-import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.service.NotServedException;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.security.SecureRandom;

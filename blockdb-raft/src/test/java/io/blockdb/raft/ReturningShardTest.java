@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.raft.calls.Calls;
-import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.raft.group.ShardSettings;
+import io.blockdb.service.NotServedException;
 import io.blockdb.testing.Together;
 import java.io.IOException;
 import java.nio.file.Path;

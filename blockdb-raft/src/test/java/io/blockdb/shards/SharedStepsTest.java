@@ -14,7 +14,7 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.raft.calls.CallFailure;
-import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.service.NotServedException;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayDeque;

@@ -1,5 +1,6 @@
 package io.blockdb.raft.calls;
 
+import io.blockdb.service.NotServedException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -12,6 +12,7 @@ import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.SearchLimitException;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.NotServedException;
 import io.blockdb.service.StoreException;
 import java.io.IOException;
 import java.util.Arrays;

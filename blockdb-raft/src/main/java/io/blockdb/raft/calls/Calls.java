@@ -3,6 +3,7 @@ package io.blockdb.raft.calls;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;

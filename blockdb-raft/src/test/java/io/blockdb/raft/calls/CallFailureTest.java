@@ -14,6 +14,7 @@ import io.blockdb.db.SearchLimitException;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.NotServedException;
 import io.blockdb.service.StoreException;
 import java.lang.reflect.Method;
 import java.util.ArrayList;

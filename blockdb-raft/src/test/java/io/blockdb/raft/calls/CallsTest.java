@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

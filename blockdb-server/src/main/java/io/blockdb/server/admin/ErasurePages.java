@@ -2,7 +2,7 @@ package io.blockdb.server.admin;
 
 import io.blockdb.db.Erasure;
 import io.blockdb.db.results.ErasurePage;
-import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

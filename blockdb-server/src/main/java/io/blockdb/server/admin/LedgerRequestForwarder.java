@@ -1,10 +1,10 @@
 package io.blockdb.server.admin;
 
 import io.blockdb.raft.ShardService;
-import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.UnavailableException;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -4,13 +4,13 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.Stats;
 import io.blockdb.db.results.ErasurePage;
-import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.ReplicaStats;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.LocalStore;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 

@@ -5,7 +5,7 @@ import io.blockdb.db.FeedReader;
 import io.blockdb.db.LedgerFeed;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.EntryLeaf;
-import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

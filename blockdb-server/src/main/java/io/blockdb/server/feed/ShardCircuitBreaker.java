@@ -1,7 +1,7 @@
 package io.blockdb.server.feed;
 
 import io.blockdb.raft.ShardService;
-import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;

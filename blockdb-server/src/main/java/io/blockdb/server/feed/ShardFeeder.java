@@ -2,9 +2,9 @@ package io.blockdb.server.feed;
 
 import io.blockdb.base.DaemonThreads;
 import io.blockdb.base.LedgerId;
-import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.feed.WatchRefusedException.Reason;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a replica of a shard offers to the feeds of all members. It keeps nothing between calls, so any replica can answer
- * the next one. A replica that cannot answer now throws {@link io.blockdb.raft.calls.NotServedException}.
+ * the next one. A replica that cannot answer now throws {@link io.blockdb.service.NotServedException}.
  */
 interface ShardSource {
     /**

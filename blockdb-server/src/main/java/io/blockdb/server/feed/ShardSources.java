@@ -19,7 +19,7 @@ interface ShardSources {
     /**
      * Calls some replica of a shard.
      *
-     * @throws io.blockdb.raft.calls.NotServedException if none answers
+     * @throws io.blockdb.service.NotServedException if none answers
      */
     <R> R call(int shard, ShardService.Call<ShardSource, R> call) throws IOException;
 }

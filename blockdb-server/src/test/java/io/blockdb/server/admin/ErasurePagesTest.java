@@ -7,7 +7,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.results.ErasurePage;
 import io.blockdb.raft.calls.Calls;
-import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

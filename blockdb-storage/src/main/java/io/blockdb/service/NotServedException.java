@@ -1,6 +1,5 @@
-package io.blockdb.raft.calls;
+package io.blockdb.service;
 
-import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 
 /** A call has reached no member that serves it. Nothing was done, so it can be made again. */

@@ -42,6 +42,7 @@ final class ReceiptIT {
         assertEquals(0, outcome.exit(), outcome.err());
         assertEquals(5, outcome.out().split("✓", -1).length - 1, outcome.out());
         assertTrue(outcome.out().contains("contract"), outcome.out());
-        assertEquals("", outcome.err());
+        // Only other.json is checked with plain keys of which the older one has signed.
+        assertTrue(outcome.err().matches("Note: key \\w+ has signed, and --key has a later key.*\n"), outcome.err());
     }
 }

@@ -9,6 +9,7 @@ import io.blockdb.testing.Seed;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
@@ -117,6 +118,26 @@ class FollowHistoryTest extends FollowFixture {
         }
         catchUp();
         assertEquals(1, oracle.verify(client));
+    }
+
+    @Test
+    void aRowThatIsUpdatedAndRemovedBeforeItsCopyKeepsItsUser() throws Exception {
+        HistoryOracle oracle = new HistoryOracle(postgres, Seed.random());
+        says(0, "Recorded", follow("--once -t p"));
+        try (Connection writer = postgres.connect()) {
+            // This transaction holds up the copies of t and f.
+            PostgresProcess.query(writer, "BEGIN; LOCK t, f IN ROW EXCLUSIVE MODE");
+            start(HistoryOracle.OPTIONS);
+            follower.awaitMessage("waits for an open");
+            for (String table : List.of("t", "f")) {
+                String changes = "UPDATE @ SET name = 'last' WHERE id IN (1, 2); DELETE FROM @ WHERE id = 1;"
+                        + " UPDATE @ SET id = 3 WHERE id = 2; COMMIT";
+                query("BEGIN; " + HistoryOracle.by("user-" + table) + changes.replace("@", table));
+            }
+            PostgresProcess.query(writer, "COMMIT");
+        }
+        catchUp();
+        oracle.verify(client);
     }
 
     /** Publishing a table does not wait for its writers, and the log lacks what they did before. */

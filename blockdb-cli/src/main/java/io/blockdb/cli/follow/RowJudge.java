@@ -51,12 +51,8 @@ record RowJudge(StampWatcher watcher, RowStore store, Supplier<Stream<RowKey>> u
         }
         // Outside a doubt no record is incomplete, although a user's value may look so.
         Freshness freshness = watcher.freshness(key.table());
-        if (vacates && freshness != null && !stored.exists() && !mayBeErased(key)) {
-            // No chunk has brought the row yet, and only a record can be deleted. The history must still show who did
-            // it.
-            return new Verdict(
-                    corrected(key, format.keyOnly(before)).correction(),
-                    unknown(key).mark());
+        if (vacates && awaitsChunk(key)) {
+            return ofUncopiedRow(format, key, before);
         }
         if (json == null
                 || (freshness != null
@@ -68,6 +64,20 @@ record RowJudge(StampWatcher watcher, RowStore store, Supplier<Stream<RowKey>> u
         }
         byte[] completed = format.withAppendedNulls(store.getOwn(key, upcoming).value());
         return completed == null ? unknown(key) : corrected(key, completed);
+    }
+
+    /** Whether no chunk has brought the row of a key yet. */
+    boolean awaitsChunk(RowKey key) throws IOException {
+        return watcher.freshness(key.table()) != null
+                && !store.get(key, upcoming).exists()
+                && !mayBeErased(key);
+    }
+
+    /** Only a record can be deleted, and the history must show who did it. So the key is written first, with unknown values. */
+    Verdict ofUncopiedRow(RowFormat format, RowKey key, List<Cell> before) throws IOException {
+        return new Verdict(
+                corrected(key, format.keyOnly(before)).correction(),
+                unknown(key).mark());
     }
 
     /** Judges the key that an insert or a move gives a row. No row had it, unless the key is deferrable. */

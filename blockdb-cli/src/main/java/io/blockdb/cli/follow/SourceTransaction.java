@@ -141,6 +141,8 @@ final class SourceTransaction {
             NetEffect.Row row = effect.find(from, old);
             if (row == null) {
                 obey(from, judge.ofOldRow(target, format, from, change.before(), true));
+            } else {
+                judgeRemoval(format, from, row, change.before());
             }
             // The trace of a duplicate would delete the row that keeps the key.
             effect.remove(
@@ -209,6 +211,8 @@ final class SourceTransaction {
         row = effect.find(from, old);
         if (row == null) {
             obey(from, judge.ofOldRow(target, format, from, change.before(), !from.equals(to)));
+        } else if (!from.equals(to)) {
+            judgeRemoval(format, from, row, change.before());
         }
         effect.remove(from, row, false);
         if (!from.equals(to)) {
@@ -235,6 +239,13 @@ final class SourceTransaction {
                 watcher.doubt(table, Doubt.Cause.UNCERTAIN);
             }
             Objects.requireNonNull(watcher.freshness(table)).wroteIncomplete(isNew);
+        }
+    }
+
+    /** A row leaves its key after this part has updated it. The update needed no record, but the delete does. */
+    private void judgeRemoval(RowFormat format, RowKey key, NetEffect.Row row, List<Cell> before) throws IOException {
+        if (!row.inserted() && row.origin().equals(key) && !corrections.containsKey(key) && judge.awaitsChunk(key)) {
+            obey(key, judge.ofUncopiedRow(format, key, before));
         }
     }
 

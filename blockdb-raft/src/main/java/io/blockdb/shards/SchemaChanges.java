@@ -31,7 +31,7 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     private static final TableName HOLDS = TableName.of("_holds");
     private static final TableName RULES = TableName.of("_rules");
 
-    /** As {@link ShardLedger.Definer#commit}. Returns the entries in shard 0, once all shards have theirs. */
+    /** As {@code DefinitionCommitter.commit}. Returns the entries in shard 0, once all shards have theirs. */
     Commit change(List<Operation> definitions, String author) throws IOException {
         // A cluster that never had a hold may have members that cannot read a release.
         if (definitions.get(0) instanceof Operation.ReleaseHold release

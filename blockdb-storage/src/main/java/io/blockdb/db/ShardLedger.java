@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.db.commit.DefinitionCommitter;
 import io.blockdb.db.commit.ReadRanges;
 import io.blockdb.db.commit.TableCreationPlan;
 import io.blockdb.db.commit.WritePath;
@@ -124,30 +125,19 @@ public final class ShardLedger {
                 : writePath.define(definitions, author);
     }
 
-    /** Commits definitions in all ledgers of a database. */
-    public interface Definer {
-        /**
-         * Commits them, whole or not at all.
-         *
-         * @throws RefusedException also if they create a table with properties, and it exists. This ledger must then
-         *     show the entries that have caused the refusal
-         */
-        Commit commit(List<Operation> definitions) throws IOException;
-    }
-
     /** As {@code Store.createTable}, for this ledger alone. A replica must be current. */
     public TableCreation createTable(List<Operation> definitions, String author) throws IOException {
         return createTable(definitions, planned -> writePath.define(planned, author));
     }
 
     /** As {@code Store.createTable}, for the database whose first ledger this is. A replica must be current. */
-    public TableCreation createTable(List<Operation> definitions, Definer definer) throws IOException {
+    public TableCreation createTable(List<Operation> definitions, DefinitionCommitter committer) throws IOException {
         List<Operation> asked = needed(definitions);
         TableCreationPlan plan = new TableCreationPlan(asked, views.now());
         for (; ; ) {
             List<Operation> proposed = plan.operations();
             try {
-                return plan.answer(definer.commit(proposed));
+                return plan.answer(committer.commit(proposed));
             } catch (RefusedException e) {
                 // Somebody else may have created or altered the table meanwhile.
                 plan = new TableCreationPlan(asked, views.now());

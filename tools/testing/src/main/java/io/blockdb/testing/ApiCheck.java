@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * Holds the public types of a module against two files in its folder {@code api}. {@code released.txt} has what
  * releases have offered, and no line of it may be lost. {@code added.txt} has the rest, so that each addition shows in a
  * commit. {@code -Dblockdb.rewrite=true} writes the second file, and never the first. A new type must not be
- * {@code @Internal}, because a release would freeze it.
+ * {@code @Internal} or nested in such a type, because a release would freeze it.
  */
 public final class ApiCheck {
     private static final Path CLASSES = Path.of("target/classes");
@@ -83,8 +83,13 @@ public final class ApiCheck {
         requireNone(without(listed, added), "This API is gone, but still listed in " + advice);
     }
 
-    /** Reads the class file, because reflection does not see the annotation. */
     private static boolean isInternal(Class<?> type) {
+        Class<?> outer = type.getEnclosingClass();
+        return hasInternalAnnotation(type) || (outer != null && isInternal(outer));
+    }
+
+    /** Reads the class file, because reflection does not see the annotation. */
+    private static boolean hasInternalAnnotation(Class<?> type) {
         return new ClassFileImporter()
                 .importClass(type).getAnnotations().stream()
                         .anyMatch(annotation ->

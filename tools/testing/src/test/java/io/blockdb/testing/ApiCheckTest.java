@@ -31,7 +31,9 @@ public class ApiCheckTest {
     @interface Internal {}
 
     @Internal
-    public record Part(int size) {}
+    public record Part(int size) {
+        public interface Listener {}
+    }
 
     @TempDir
     private Path folder;
@@ -106,6 +108,15 @@ public class ApiCheckTest {
 
         Files.write(list, List.of("testing.ApiCheckTest$Part is a record"));
         ApiCheck.compare(List.of(Part.class), folder, true);
+    }
+
+    @Test
+    void aNewTypeInsideAReleasedInternalTypeIsRefused() throws IOException {
+        Files.write(folder.resolve("released.txt"), ApiListing.of(Part.class));
+        List<Class<?>> types = List.of(Part.class, Part.Listener.class);
+        String message = assertThrows(AssertionError.class, () -> ApiCheck.compare(types, folder, true))
+                .getMessage();
+        assertTrue(message.contains("new @Internal types") && message.endsWith(Part.Listener.class.getName()), message);
     }
 
     @Test

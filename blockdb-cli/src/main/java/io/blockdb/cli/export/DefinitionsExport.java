@@ -11,6 +11,7 @@ import io.blockdb.cli.definitions.Definitions;
 import io.blockdb.cli.definitions.DefinitionsReader;
 import io.blockdb.cli.definitions.ErasableRecords;
 import io.blockdb.cli.definitions.Rights;
+import io.blockdb.cli.follow.FollowedTables;
 import io.blockdb.cli.options.AtOption;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.prove.LedgerOption;
@@ -85,6 +86,13 @@ final class DefinitionsExport {
                 ? definitions.tables().stream().map(Definitions.Table::info).toList()
                 : List.of();
         ErasableRecords erasable = new ErasableRecords(db);
+        Map<TableName, byte[]> placeholders = new HashMap<>();
+        FollowedTables.all(snapshot).forEach(table -> placeholders.put(table, FollowedTables.erasedRow()));
+        if (!withRecords && definitions.tables().stream().anyMatch(table -> placeholders.containsKey(table.name()))) {
+            messages.warning(
+                    "without the records, 'follow' begins anew in the new database. It then knows neither the"
+                            + " excluded columns nor the erased rows, and would record them. docs/new-database.md says what to do");
+        }
         Map<TableName, Predicate<Entry>> earlier = new HashMap<>();
         write(Mark.EARLIER_RECORDS, out);
         for (TableInfo table : tables) {
@@ -92,14 +100,15 @@ final class DefinitionsExport {
             if (canErase != null) {
                 Predicate<Entry> differs = table.erasable() ? canErase.negate() : canErase;
                 earlier.put(table.name(), differs);
-                exporter.records(table.name(), differs);
+                exporter.records(table.name(), differs, placeholders.get(table.name()));
             }
         }
         write(Mark.RECORDS, out);
         for (TableInfo table : tables) {
             exporter.records(
                     table.name(),
-                    earlier.getOrDefault(table.name(), entry -> false).negate());
+                    earlier.getOrDefault(table.name(), entry -> false).negate(),
+                    placeholders.get(table.name()));
         }
         out.write((DefinitionsInput.lastLine(exporter.rows()) + "\n").getBytes(UTF_8));
         return definitions;

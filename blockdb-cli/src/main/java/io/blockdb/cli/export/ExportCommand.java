@@ -6,6 +6,7 @@ import io.blockdb.cli.backend.EmbeddedDatabase;
 import io.blockdb.cli.definitions.Definitions;
 import io.blockdb.cli.definitions.DefinitionsReader;
 import io.blockdb.cli.definitions.Rights;
+import io.blockdb.cli.follow.FollowedTables;
 import io.blockdb.cli.options.AtOption;
 import io.blockdb.cli.options.AttachedValueCheck;
 import io.blockdb.cli.options.BaseCommand;
@@ -286,14 +287,14 @@ public final class ExportCommand extends BaseCommand {
         }
         target.complete();
         if (!forSpreadsheet) {
-            noteLeftBehind(db, snapshot, only);
+            noteLeftBehind(db, snapshot, only, exporter.erased() > 0);
         }
         report(snapshot, exporter, exporter.tables(), "");
         return ExitCode.DONE;
     }
 
     /** Names the definitions that the file lacks. It says the same whether or not there are some that the user may not see. */
-    private void noteLeftBehind(Database db, Moment snapshot, @Nullable TableName only) {
+    private void noteLeftBehind(Database db, Moment snapshot, @Nullable TableName only, boolean lacksErased) {
         String lacking;
         try {
             Rights rights = Rights.of(db);
@@ -301,6 +302,9 @@ public final class ExportCommand extends BaseCommand {
                     new DefinitionsReader(db, snapshot, only).read(rights, null).summary();
             if (!rights.audits()) {
                 lacking += (lacking.isEmpty() ? "" : ", and ") + "any holds and grants";
+            }
+            if (lacksErased && only == null && !FollowedTables.all(snapshot).isEmpty()) {
+                lacking += (lacking.isEmpty() ? "" : ", and ") + "what keeps 'follow' from recording erased rows again";
             }
         } catch (IOException | IllegalArgumentException e) {
             // The export is complete, and must also work without an index, and with an older server.

@@ -76,19 +76,24 @@ public final class Exporter {
                 .toList();
         begin(infos);
         for (TableInfo info : infos) {
-            records(info.name(), entry -> true);
+            records(info.name(), entry -> true, null);
         }
     }
 
-    /** Writes some entries of a table from the index, in the order of their keys. */
-    void records(TableName table, Predicate<Entry> wanted) throws IOException {
+    /**
+     * Writes some entries of a table from the index, in the order of their keys.
+     *
+     * @param placeholder is written in place of an erased value; null leaves such a key out
+     */
+    void records(TableName table, Predicate<Entry> wanted, byte @Nullable [] placeholder) throws IOException {
         byte[] name = ExportRowWriter.utf8(table);
         try (ScanCursor entries = snapshot.scan(StoreScan.of(table, range, EntryDetail.VALUE))) {
             while (entries.next()) {
                 Entry entry = entries.entry();
                 if (wanted.test(entry)) {
                     Revision revision = entry.revision();
-                    write(name, revision.key(), revision.value(), revision.expiresAt());
+                    byte[] value = revision.value();
+                    write(name, revision.key(), value == null ? placeholder : value, revision.expiresAt());
                 }
             }
         }

@@ -180,8 +180,18 @@ public final class FollowCommand extends SentenceCommand {
         }
         TableName transactions = follower.transactions();
         return database().reading(db -> {
-            TransactionReport report =
-                    new TransactionReport(db, transactions, xid, session().cancellation()::check);
+            TransactionReport report = new TransactionReport(
+                    db, transactions, follower.position(), xid, session().cancellation()::check);
+            if (report.hasImportedParts()) {
+                String imported =
+                        " was imported, or written by somebody other than the follower, so its changes are not"
+                                + " here. Run --show in the database that this one continues";
+                if (report.isEmpty()) {
+                    messages().error("the record of transaction " + xid + imported);
+                    return ExitCode.NO;
+                }
+                messages().warning("an earlier record with the id " + xid + imported);
+            }
             if (report.isEmpty()) {
                 UnknownTable.refuse(db, transactions);
                 messages()

@@ -92,21 +92,10 @@ record LedgerTables(RemoteDatabase server, FollowerName name) {
     }
 
     private void requireUnused(Moment moment, TableName table, List<Moment.Table> existing) throws IOException {
-        boolean used = RowStore.Cursor.of(moment, table, KeyRange.all()).next() != null;
-        for (Moment.Table other : existing) {
-            TableName positions = other.info().name();
-            if (positions.toString().endsWith(FollowerName.POSITION_SUFFIX) && !positions.equals(name.position())) {
-                used |= StoredRow.read(moment, new RowKey(positions, Position.TABLE_PREFIX + table))
-                        .exists();
-                // A follower of 0.3.0 lists its tables in one record.
-                byte[] state = StoredRow.read(moment, new RowKey(positions, Position.STATE_KEY))
-                        .value();
-                used |= JsonText.fields(state)
-                        .getOrDefault("tables", "")
-                        .contains("\"name\":" + JsonText.quote(table.toString()));
-            }
-        }
-        if (used) {
+        FollowedTables ofOthers = new FollowedTables(
+                moment,
+                existing.stream().map(other -> other.info().name()).filter(other -> !other.equals(name.position())));
+        if (RowStore.Cursor.of(moment, table, KeyRange.all()).next() != null || ofOthers.contains(table)) {
             throw FollowException.refusal(
                     "another writer uses BlockDB's table '" + table + "'",
                     "If that was this follower, give its --name. Otherwise follow into another BlockDB database");

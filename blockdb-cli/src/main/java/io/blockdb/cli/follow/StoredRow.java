@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * What the ledger has under a key.
  *
  * @param sequence what a conditional write must expect
- * @param erased whether the row's value was erased, under this key or an earlier one
+ * @param erased whether the row's value was erased, under this key, under an earlier one, or in an earlier database
  * @param value null if there is none, or if it was not kept
  */
 record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
@@ -42,6 +42,9 @@ record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
     /** The value of an erased row under its new key. Without it, the next update would bring the row back. */
     static final byte[] WITHHELD = "{\"$withheld\":\"erased under an earlier key\"}".getBytes(UTF_8);
 
+    /** The same for a row that {@code export --definitions} has found erased. */
+    static final byte[] ERASED_BEFORE_IMPORT = "{\"$withheld\":\"erased in an earlier database\"}".getBytes(UTF_8);
+
     /** How many bytes of values a read ahead keeps. */
     private static final int AHEAD_BYTES_MAX = 4 << 20;
 
@@ -50,7 +53,8 @@ record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
     }
 
     static StoredRow of(long sequence, byte @Nullable [] value) {
-        return value == null ? ABSENT : new StoredRow(sequence, Arrays.equals(value, WITHHELD), value);
+        boolean erased = Arrays.equals(value, WITHHELD) || Arrays.equals(value, ERASED_BEFORE_IMPORT);
+        return value == null ? ABSENT : new StoredRow(sequence, erased, value);
     }
 
     static StoredRow of(Revision revision) {

@@ -88,6 +88,23 @@ final class RecordedPart {
         return keys;
     }
 
+    /**
+     * Whether an import has copied the record from another database, which has its entries. A follower stores a position
+     * before its first record, and a new one with each record. An import writes the position only once.
+     */
+    boolean isImported(TableName positions) throws IOException {
+        Cut before = boundary.before();
+        Entry earlier = before == null ? null : positionAt(before, positions);
+        Entry later = positionAt(boundary.after(), positions);
+        return earlier == null
+                || later == null
+                || earlier.revision().sequence() == later.revision().sequence();
+    }
+
+    private @Nullable Entry positionAt(Cut cut, TableName positions) throws IOException {
+        return SourceTime.position(Boundary.read(db, cut), positions, EntryDetail.VALUE);
+    }
+
     String key() {
         return new String(entry.revision().key(), UTF_8);
     }

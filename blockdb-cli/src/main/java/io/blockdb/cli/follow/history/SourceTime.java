@@ -109,7 +109,8 @@ public record SourceTime(String follower, long micros) {
         return follower.isEmpty() ? names.get(0) : follower;
     }
 
-    private static @Nullable Entry position(Moment moment, TableName table, EntryDetail detail) throws IOException {
+    /** The position in a follower's table of positions, or null if it has none at that moment. */
+    static @Nullable Entry position(Moment moment, TableName table, EntryDetail detail) throws IOException {
         return moment.get(table, POSITION_KEY.getBytes(UTF_8), detail);
     }
 

@@ -26,6 +26,7 @@ public final class TransactionReport {
     private final TableName transactions;
     private final long xid;
     private final List<byte[]> keys;
+    private final boolean hasImportedParts;
 
     /**
      * Looks for the transaction.
@@ -33,11 +34,25 @@ public final class TransactionReport {
      * @param id with or without PostgreSQL's epoch in its upper half. The log has only the lower one
      * @param goingOn called regularly; an exception that it throws ends the search
      */
-    public TransactionReport(Database db, TableName transactions, long id, Runnable goingOn) throws IOException {
+    public TransactionReport(Database db, TableName transactions, TableName positions, long id, Runnable goingOn)
+            throws IOException {
         this.db = db;
         this.transactions = transactions;
         xid = id & 0xFFFF_FFFFL;
-        keys = RecordedPart.keysOf(db.now(), transactions, xid, goingOn);
+        List<byte[]> found = RecordedPart.keysOf(db.now(), transactions, xid, goingOn);
+        // The keys have the order of the log, so imported records come first.
+        int first = 0;
+        while (first < found.size() && new RecordedPart(db, transactions, found.get(first)).isImported(positions)) {
+            goingOn.run();
+            first++;
+        }
+        keys = found.subList(first, found.size());
+        hasImportedParts = first > 0;
+    }
+
+    /** Whether the report leaves out parts whose changes are in an earlier database. */
+    public boolean hasImportedParts() {
+        return hasImportedParts;
     }
 
     public boolean isEmpty() {

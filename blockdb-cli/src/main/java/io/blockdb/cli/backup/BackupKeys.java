@@ -17,6 +17,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,6 +49,9 @@ final class BackupKeys {
 
     /** The ledgers whose backup ends before the retired key that has signed it. */
     private final Set<LedgerId> unproved = new HashSet<>();
+
+    /** For each ledger, how many blocks it had when the key list last retired a key. */
+    private final Map<LedgerId, Long> listedBlocks = new HashMap<>();
 
     /** A restore asks this only if the backup lacks the blocks for a proof. */
     private final RetiredKeyPolicy past = new RetiredKeyPolicy() {
@@ -95,7 +99,9 @@ final class BackupKeys {
     @Nullable
     CheckpointVerifier verifier() {
         int needed = threshold();
-        return signers.isEmpty() ? null : TrustedKeys.verifier(signers, needed).forThePast(past);
+        return signers.isEmpty()
+                ? null
+                : rememberEnds(TrustedKeys.verifier(signers, needed).forThePast(past));
     }
 
     /** A verifier for each ledger that the keys belong to. */
@@ -106,13 +112,18 @@ final class BackupKeys {
             Keyring keyring = TrustedKeys.keyring(signers, needed).forThePast(past);
             for (LedgerId ledger : keyring.ledgers()) {
                 try {
-                    verifiers.add(keyring.of(ledger));
+                    verifiers.add(rememberEnds(keyring.of(ledger)));
                 } catch (ProofException e) {
                     throw new IllegalStateException("a keyring has a verifier for each of its ledgers", e);
                 }
             }
         }
         return verifiers;
+    }
+
+    private CheckpointVerifier rememberEnds(CheckpointVerifier verifier) {
+        verifier.ends().forEach(end -> listedBlocks.merge(verifier.origin().ledgerId(), end.size(), Math::max));
+        return verifier;
     }
 
     /** What the signatures have not proved. Each note comes once, and names its shards unless it is about all. */
@@ -140,6 +151,13 @@ final class BackupKeys {
         if (!unproved(report).isEmpty()) {
             notes.add("a retired key has signed the backup, which ends before that key does. So nothing proves that it"
                     + " belongs to the history of the key list");
+        }
+        long listed = listedBlocks.getOrDefault(report.ledgerId(), 0L);
+        if (listed > report.blocks()) {
+            notes.add(
+                    "these blocks end at height %d, but the key list retires a key at height %d. So later blocks"
+                                    .formatted(report.blocks() - 1, listed - 1)
+                            + " exist or are lost. If a restored database gets that key, run 'key rotate' before you hand out a new list");
         }
         if (report.checkpointSize() > 0 && report.checkpointSize() < report.blocks()) {
             notes.add("the newest %s are not covered by the checkpoint"

@@ -269,6 +269,11 @@ public final class RestoreCommand extends SentenceCommand {
                 .note(newest + ". If the original wrote later ones, a write here forks the ledger: their"
                         + " receipts, anchors and witnesses will contradict it. "
                         + (detached ? "Use this copy only for trials" : "Make sure that the original has stopped"));
+        if (!detached) {
+            messages()
+                    .note("repeat the erasures, holds, revoked rights and changes of keys that came after the backup."
+                            + " Until then, erased values are back, and revoked tokens and retired keys work again");
+        }
     }
 
     /** @param result null for a copy without {@code --drop-unsigned} */

@@ -88,9 +88,14 @@ public final class ProveConsistencyCommand extends BaseCommand {
             if (path.isEmpty()) {
                 return ExitCode.NO;
             }
-            GrowthProof proof = new GrowthProof(path.get(), newer.note());
-            proof.verify(older, newer);
-            out().line(proof.toJson());
+            if (!path.get().proves(older.root(), newer.root())) {
+                messages()
+                        .error(
+                                "the proof does not lead from the older root to the newer one. So one of the checkpoints"
+                                        + " belongs to another history: the ledger has forked after a restore, or was rewritten. Keep both files");
+                return ExitCode.NO;
+            }
+            out().line(new GrowthProof(path.get(), newer.note()).toJson());
             return ExitCode.DONE;
         } catch (ProofException e) {
             messages().error(e.reason());

@@ -314,14 +314,26 @@ public final class BackupRestore {
             try {
                 signatures.verify(checkpoint, verifier);
             } catch (ProofException e) {
-                String rotation = signatures.rotation(checkpoint, verifier);
-                throw new BackupRefusedException(
-                        where + e.getMessage() + (rotation.isEmpty() ? "" : ". " + rotation), e);
+                String advice = lacksOnlySigners(checkpoint, signatures, verifier)
+                        ? "A backup copy has the signature of only one member, so leave out --threshold"
+                        : signatures.rotation(checkpoint, verifier);
+                throw new BackupRefusedException(where + e.getMessage() + (advice.isEmpty() ? "" : ". " + advice), e);
             }
         }
         String problem = verifier == null ? CheckpointSignatures.problem(checkpoint, proof.keys()) : null;
         if (problem != null) {
             throw new BackupRefusedException(where + problem);
+        }
+    }
+
+    /** Whether a refused checkpoint would pass with a threshold of 1. */
+    private static boolean lacksOnlySigners(
+            Checkpoint refused, SignatureAudit signatures, CheckpointVerifier verifier) {
+        try {
+            signatures.verify(refused, verifier.ofAnySigner());
+            return true;
+        } catch (ProofException e) {
+            return false;
         }
     }
 }

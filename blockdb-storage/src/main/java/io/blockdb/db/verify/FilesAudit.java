@@ -200,9 +200,10 @@ final class FilesAudit {
         }
         for (Map.Entry<String, SystemTableHistory.Key> key : keys.entrySet()) {
             if (key.getValue().active() && !names.contains(key.getKey() + PEM)) {
-                damages.note("keys/" + key.getKey() + PEM
-                        + " is missing: this copy of the database cannot sign with key " + key.getKey()
-                        + ", unless its settings name a signer or another file that has it.");
+                damages.note(
+                        "keys/" + key.getKey() + PEM
+                                + " is missing: this copy of the database cannot sign with key " + key.getKey()
+                                + ", unless its settings name a signer or another file that has it. In a cluster, each member has only its own key.");
             }
         }
     }

@@ -148,8 +148,8 @@ final class RecordedPart {
         }
         if (boundary.after().hasShards()) {
             throw new IOException(
-                    "the shards' clocks do not tell this transaction from its neighbours. See 'history' of"
-                            + " the key " + key + " in table '" + table + "'");
+                    "the entry of the key " + key + " in table '" + table + "' was lost with its shard, or the shards'"
+                            + " clocks do not tell this transaction from its neighbours. See 'history' of that key");
         }
         return fromHistory(after, table, key);
     }

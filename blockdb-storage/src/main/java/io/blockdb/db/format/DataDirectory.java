@@ -85,6 +85,7 @@ public final class DataDirectory implements Closeable {
             "raft",
             "shards",
             "PROBE",
+            "RECOVER_ADMIN", // An operator may ask for the first admin while a new member starts.
             MemberList.FILE_NAME,
             MemberList.TEMPORARY_NAME,
             BACKUP_WRITER,

@@ -75,6 +75,19 @@ class FollowNewDatabaseTest extends FollowFixture {
     }
 
     @Test
+    void aRuleLetsThePlaceholderMoveAndIsNamedIfItRefusesALaterOne() throws Exception {
+        sync("t");
+        says(0, "", cli.run("table", "alter", "public.t", "--require", "id > 0"));
+        erase("public.t", "2");
+        move("--definitions");
+        query("UPDATE t SET id = 20 WHERE id = 2");
+        says(2, "key '20', which has a placeholder for an erased or unknown value", follow("--once"));
+        says(0, "", cli.run("table", "alter", "public.t", "--require", ""));
+        says(0, "Recorded", follow("--once"));
+        has("$withheld", history(client, "public.t", "20"));
+    }
+
+    @Test
     void erasedKeysOfOtherTablesDoNotMove() throws Exception {
         sync("t");
         cli.run("table", "create", "ship_position", "--erasable").done();

@@ -548,13 +548,21 @@ final class LedgerWriter implements RowStore {
         String row = refusal.operations().stream()
                 .findFirst()
                 .map(writes::get)
-                .map(write -> new RowKey(write.table(), write.key()).toString())
+                .map(LedgerWriter::describe)
                 .orElse("a row");
         return FollowException.refusal(
                 "BlockDB refuses " + row + ": " + refusal.getMessage(),
                 "The history needs each committed row, so "
                         + (rule ? "remove the rule with table alter --require ''" : "delete the unique index")
                         + ", and start the follower again");
+    }
+
+    /** A placeholder can break a rule that the row itself keeps. */
+    private static String describe(Write write) {
+        byte[] value = write.value();
+        boolean placeholder = value != null && (StoredRow.of(0, value).erased() || RowFormat.isIncomplete(value));
+        return new RowKey(write.table(), write.key())
+                + (placeholder ? ", which has a placeholder for an erased or unknown value" : "");
     }
 
     private static Write put(TableName table, String key, byte[] value, @Nullable Long expected) {

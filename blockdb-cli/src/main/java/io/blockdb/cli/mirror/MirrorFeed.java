@@ -95,7 +95,8 @@ final class MirrorFeed implements AutoCloseable {
                 throw new IOException(
                         "the ledger at " + server.hostAndPort() + " does not have the position of the copy, " + first
                                 + ". It is another ledger, or was restored from an older backup, or the position was changed."
-                                + " Check --url. --rebuild discards the copy's rows, also those that the ledger has lost",
+                                + " Check --url. --rebuild discards the copy's rows, also those that the ledger has lost."
+                                + " After a restore, first repeat the lost erasures, or it copies their values again",
                         e);
             }
             if (code == ErrorCode.INVALID) {

@@ -11,6 +11,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.function.Executable;
 
 /**
@@ -188,7 +190,7 @@ final class Story {
             } else {
                 compliance.assertKept(each, FIRST_CONTRACT);
             }
-            each.assertContent(random);
+            Future<Books> content = startToCompare(each);
             each.awaitOnlyErasedValuesGone();
             Monitoring monitoring = new Monitoring(each.database());
             monitoring.awaitHealthy();
@@ -197,7 +199,18 @@ final class Story {
                 auditor.checkWhatTheyKept();
                 auditor.auditAnchors();
             }
+            content.get();
         }
+    }
+
+    /** After the campaign, comparing all records takes seconds in every season. So the other checks run meanwhile. */
+    private Future<Books> startToCompare(Books compared) {
+        FutureTask<Books> comparison = new FutureTask<>(() -> {
+            compared.assertContent(random);
+            return compared;
+        });
+        new Thread(comparison, "comparison").start();
+        return comparison;
     }
 
     private List<Auditor> auditorsOf(Books audited) {

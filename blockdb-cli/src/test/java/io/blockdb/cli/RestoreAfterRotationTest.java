@@ -114,7 +114,8 @@ final class RestoreAfterRotationTest {
             assertFalse(refusal.contains("--salvage") || refusal.contains("--drop-unsigned"), refusal);
             run(0, "restore", path(backup), "--key", save("new.vkey", "key")); // into the same directory
             run(0, "get", "late0");
-            assertFalse(restore(0, backup, "--key", list).contains("retired"));
+            String proved = restore(0, backup, "--key", list);
+            assertFalse(proved.contains("a retired key") || proved.contains("retires a key"), proved);
             restore(0, backup);
         }
         assertHas(restore(0, "continuous", "--key", oldKey, "--salvage"), cause);

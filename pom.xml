@@ -4,7 +4,7 @@
 
   <groupId>io.blockdb</groupId>
   <artifactId>blockdb-parent</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
 
   <name>BlockDB</name>
@@ -32,7 +32,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Fixed, so that the same sources give the same bytes. Moved with each release, by hand. -->
-    <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-31T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
 
     <!-- What Chronicle Bytes needs to map files; the third only silences a warning. Without them the engine maps with

@@ -72,7 +72,7 @@ spec:
                   matchLabels: { app: blockdb }
       containers:
         - name: blockdb
-          image: blockdb:0.3.0
+          image: blockdb:0.4.0
           env:
             - name: BLOCKDB_CLUSTER_ID
               valueFrom:

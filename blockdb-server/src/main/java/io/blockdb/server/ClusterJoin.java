@@ -5,7 +5,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerEntries;
 import io.blockdb.db.MemberFiles;
-import io.blockdb.io.FileSystem;
+import io.blockdb.io.DirectoryLock;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.FileErrorText;
 import io.blockdb.server.config.NetworkExposure;
@@ -166,7 +166,7 @@ final class ClusterJoin {
 
     /** Looks for data again, because clients could write until the database was closed. */
     private void moveAside(String address) throws IOException {
-        FileSystem.Lock lock = files.lock();
+        DirectoryLock lock = files.lock();
         try (lock) {
             try (BlockDb db = BlockDb.open(
                     config.get(DatabaseSettings.DATA_DIR), config.options().withReadOnly(true))) {

@@ -1,6 +1,7 @@
 package io.blockdb.server;
 
 import io.blockdb.db.MemberFiles;
+import io.blockdb.io.DirectoryLock;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.Volumes;
@@ -83,8 +84,8 @@ final class JoinFiles {
     }
 
     /** Keeps writers out of the directory. The database must be closed. */
-    FileSystem.Lock lock() throws IOException {
-        FileSystem.Lock lock = files.lock(root.resolve("LOCK"), false);
+    DirectoryLock lock() throws IOException {
+        DirectoryLock lock = DirectoryLock.exclusive(files, root);
         if (lock == null) {
             throw new IOException("the database at " + root + " is in use by another process: stop that process");
         }
@@ -130,7 +131,7 @@ final class JoinFiles {
         if (Stream.of(moving, joining, undoing).noneMatch(Files::exists)) {
             return;
         }
-        FileSystem.Lock lock = lock();
+        DirectoryLock lock = lock();
         try (lock) {
             if (Files.exists(joining)) {
                 advance(joining, hasCopied() ? joined : undoing);

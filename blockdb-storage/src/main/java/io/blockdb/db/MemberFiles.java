@@ -6,8 +6,8 @@ import io.blockdb.base.Internal;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.io.AtomicOutputFile;
+import io.blockdb.io.DirectoryLock;
 import io.blockdb.io.DiskFileSystem;
-import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.Volumes;
 import java.io.IOException;
@@ -104,8 +104,7 @@ public final class MemberFiles {
      * @throws IOException also if a part is a mount point or a symbolic link; nothing was changed then
      */
     public static Path giveUpHistory(Path root) throws IOException {
-
-        try (FileSystem.Lock lock = DISK.lock(root.resolve("LOCK"), false)) {
+        try (DirectoryLock lock = DirectoryLock.exclusive(DISK, root)) {
             if (lock == null) {
                 throw new DatabaseInUseException("the database at " + root + " is in use; stop its server first");
             }

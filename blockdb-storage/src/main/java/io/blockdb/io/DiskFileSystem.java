@@ -257,6 +257,17 @@ public final class DiskFileSystem implements FileSystem {
     }
 
     @Override
+    public @Nullable Object fileKey(Path file) throws IOException {
+        BasicFileAttributes attributes = attributes(file);
+        return attributes == null ? null : attributes.fileKey();
+    }
+
+    @Override
+    public boolean isOpenForWriting(Path file, long process) {
+        return ProcessFiles.isOpenForWriting(file, process);
+    }
+
+    @Override
     public void delete(Path file) throws IOException {
         Windows.retrying(() -> {
             Files.delete(file);

@@ -24,6 +24,11 @@ public record Environment(FileSystem fileSystem, Clock clock, Randomness randomn
         return new Environment(new DiskFileSystem(), ProcessClock.SYSTEM, new SecureRandom()::nextBytes);
     }
 
+    /** A copy with other files. */
+    public Environment withFileSystem(FileSystem files) {
+        return new Environment(files, clock, randomness);
+    }
+
     /** A copy with another source of the current time. It measures elapsed time as before. */
     public Environment withCalendar(InstantSource calendar) {
         Clock replaced = new Clock() {

@@ -10,17 +10,19 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The file locks that this process holds. POSIX releases all locks of a process on a file as soon as it closes any
  * descriptor of that file. So a locked file is never opened again: a second request for a lock is answered from a
- * table.
+ * table. Other code of the process may still open it, so an exclusive lock can be renewed.
  *
  * <p>Threading: any thread; calls are serialised.
  */
@@ -75,11 +77,14 @@ final class FileLocks {
             long from = Windows.IS_HOST ? Long.MAX_VALUE - 1 : 0;
             FileLock lock = channel.tryLock(from, Long.MAX_VALUE - from, shared);
             Object key = lock == null ? null : key(file);
-            if (key == null) {
+            if (lock == null || key == null) {
+                return null;
+            }
+            HeldLock held = new HeldLock(file, key, channel, shared);
+            if (!shared && !Windows.IS_HOST && !held.split(lock)) {
                 return null;
             }
             keep = true;
-            HeldLock held = new HeldLock(file, key, channel, shared);
             HELD.put(key, held);
             return held;
         } catch (OverlappingFileLockException e) {
@@ -107,7 +112,7 @@ final class FileLocks {
         }
     }
 
-    /** One lock of the operating system, with the number of owners in this process. Guarded by the class. */
+    /** One lock of the operating system, with the number of owners in this process. The class guards that number. */
     private static final class HeldLock {
         private final Path file;
         private final Object key;
@@ -115,11 +120,45 @@ final class FileLocks {
         private final boolean shared;
         private int owners;
 
+        /**
+         * The first two bytes, if the lock can be renewed. Java takes no range that it believes to hold, so a renewal
+         * must release it first. The other byte stays locked meanwhile.
+         */
+        private final Queue<FileLock> bytes = new ArrayDeque<>();
+
         HeldLock(Path file, Object key, FileChannel channel, boolean shared) {
             this.file = file;
             this.key = key;
             this.channel = channel;
             this.shared = shared;
+        }
+
+        /**
+         * Exchanges the lock of the whole file for those of two bytes. Everybody first asks for the whole file, and so
+         * does not get the byte that is being renewed. Returns false if another process was faster.
+         */
+        boolean split(FileLock whole) throws IOException {
+            whole.release();
+            return lockByte(0) && lockByte(1);
+        }
+
+        /** Renews the two bytes in turns. */
+        boolean renew() throws IOException {
+            FileLock older = bytes.peek();
+            if (older == null) {
+                return true;
+            }
+            try {
+                older.release();
+                return lockByte(older.position()) && bytes.remove(older);
+            } catch (IOException e) {
+                throw DiskFileSystem.located(file, e);
+            }
+        }
+
+        private boolean lockByte(long position) throws IOException {
+            FileLock lock = channel.tryLock(position, 1, false);
+            return lock != null && bytes.add(lock);
         }
     }
 
@@ -130,6 +169,11 @@ final class FileLocks {
 
         Handle(HeldLock held) {
             this.held = held;
+        }
+
+        @Override
+        public synchronized boolean renew() throws IOException {
+            return !closed && held.renew();
         }
 
         @Override

@@ -119,6 +119,16 @@ public interface FileSystem {
         return false;
     }
 
+    /** What tells a file from all others that exist or are open. Null if it is missing, or the system has no such key. */
+    default @Nullable Object fileKey(Path file) throws IOException {
+        return null;
+    }
+
+    /** Whether the process with this id is known to have a file open for writing. */
+    default boolean isOpenForWriting(Path file, long process) {
+        return false;
+    }
+
     /** Deletes a file, or an empty directory. */
     void delete(Path file) throws IOException;
 
@@ -149,8 +159,16 @@ public interface FileSystem {
     @Nullable
     Lock lock(Path file, boolean shared) throws IOException;
 
-    /** A lock that is held until it is closed, or until the process ends. Closing twice is legal. */
+    /**
+     * A lock that is held until it is closed, or until the process ends. POSIX also drops it when other code of the
+     * process closes the same file, so a writer uses {@link DirectoryLock}. Closing twice is legal.
+     */
     interface Lock extends AutoCloseable {
+        /** Takes an exclusive lock again, in case it was dropped. Returns false if another process has it now. */
+        default boolean renew() throws IOException {
+            return true;
+        }
+
         @Override
         void close() throws IOException;
     }

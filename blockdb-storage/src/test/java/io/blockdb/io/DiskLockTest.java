@@ -67,16 +67,7 @@ final class DiskLockTest {
         }
     }
 
-    /** Makes another process request the lock and release it at once, and returns its output. */
     private static String ask(Path file, String mode) throws IOException, InterruptedException {
-        Process process = DiskProcess.start(List.of(), "lock", file.toString(), mode);
-        try (var output = DiskProcess.output(process)) {
-            String answer = output.readLine();
-            process.getOutputStream().close();
-            assertEquals(0, process.waitFor());
-            return String.valueOf(answer);
-        } finally {
-            process.destroyForcibly();
-        }
+        return DiskProcess.ask("lock", file.toString(), mode);
     }
 }

@@ -1,12 +1,14 @@
 package io.blockdb.io;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,9 +47,30 @@ final class DiskProcess {
         return new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
     }
 
+    /** Makes another process request a lock and release it at once, and returns its output. */
+    static String ask(String... arguments) throws IOException, InterruptedException {
+        Process process = start(List.of(), arguments);
+        try (var output = output(process)) {
+            String answer = output.readLine();
+            process.getOutputStream().close();
+            assertEquals(0, process.waitFor());
+            return String.valueOf(answer);
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    private static void answerAndWait(boolean locked) throws IOException {
+        System.out.println(locked ? "locked" : "refused");
+        if (System.in.read() >= 0) {
+            throw new AssertionError("nothing is written to this process");
+        }
+    }
+
     /**
      * {@code lock FILE exclusive|shared}: prints {@code locked} or {@code refused}, and keeps the lock until its input
      * ends.
+     * {@code own DIRECTORY}: the same with a {@link DirectoryLock}, whose POSIX lock it drops before it prints.
      * {@code map FILE quiet|info}: maps and reads a file twice, and prints nothing itself.
      */
     public static void main(String[] arguments) throws IOException {
@@ -56,10 +79,13 @@ final class DiskProcess {
         switch (arguments[0]) {
             case "lock" -> {
                 try (FileSystem.Lock lock = files.lock(file, arguments[2].equals("shared"))) {
-                    System.out.println(lock == null ? "refused" : "locked");
-                    if (System.in.read() >= 0) {
-                        throw new AssertionError("nothing is written to this process");
-                    }
+                    answerAndWait(lock != null);
+                }
+            }
+            case "own" -> {
+                try (DirectoryLock lock = DirectoryLock.exclusive(files, file)) {
+                    Files.newInputStream(file.resolve("LOCK")).close();
+                    answerAndWait(lock != null);
                 }
             }
             case "map" -> {

@@ -10,6 +10,7 @@ import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.NotADatabaseException;
 import io.blockdb.db.OpeningCancelledException;
 import io.blockdb.db.Options;
+import io.blockdb.io.LockLostException;
 import io.blockdb.server.config.FileErrorText;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +35,8 @@ import org.slf4j.LoggerFactory;
  *   <li>If the database cannot be opened for writing, it is opened read-only, and these steps are repeated.
  * </ol>
  *
- * <p>A damaged ledger is opened read-only and stays so, because only a person can repair it.
+ * <p>A damaged ledger is opened read-only and stays so, because only a person can repair it. A database that has lost its
+ * lock also stays as it is.
  *
  * <p>Threading: a thread of its own opens and closes the database. All methods may be called from any thread.
  */
@@ -173,7 +175,8 @@ final class DatabaseSupervisor {
      */
     private BlockDb open() throws IOException {
         try {
-            BlockDb opened = BlockDb.open(directory, options);
+            // A database that has vanished under a running server must not become an empty one.
+            BlockDb opened = BlockDb.open(directory, ledgerId.isEmpty() ? options : options.withCreateIfMissing(false));
             retry = false;
             publish(opened, "");
             return opened;
@@ -258,6 +261,11 @@ final class DatabaseSupervisor {
         BlockDb held = db;
         Throwable failure = held == null ? null : held.engine().writeFailure();
         if (stopped || (held != null && failure == null && !retry)) {
+            return -1;
+        }
+        if (failure instanceof LockLostException) {
+            // The directory may have been emptied, or replaced with an older copy. Only the operator knows.
+            trouble = failure.getMessage() + ". To do so, restart the server";
             return -1;
         }
         long early = notBeforeNanos - System.nanoTime();

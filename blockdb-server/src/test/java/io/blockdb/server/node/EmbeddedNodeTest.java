@@ -36,6 +36,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -271,6 +272,33 @@ class EmbeddedNodeTest {
         disk.heal();
         awaitState(State.SERVING);
         put("c");
+    }
+
+    @Test
+    @Tag("gate")
+    void aDirectoryThatWasExchangedIsNotOpenedAgain() throws IOException {
+        BlockDb.open(temp.resolve("other"), Options.defaults()).close();
+        node = EmbeddedNode.open(directory(), Options.defaults(), "n", "localhost:1");
+        put("a");
+        Files.move(directory(), temp.resolve("moved"));
+        Files.move(temp.resolve("other"), directory());
+        awaitText("restart the server");
+        assertEquals(State.READ_ONLY, node.status().state());
+        assertInstanceOf(ReadOnlyException.class, refusal("b"));
+        assertThere("a");
+    }
+
+    @Test
+    @Tag("gate")
+    void aDatabaseThatHasVanishedDoesNotBecomeAnEmptyOne() throws IOException {
+        open();
+        put("a");
+        disk.failWhen((operation, file) -> operation == Operation.SYNC);
+        assertThrows(OutcomeUnknownException.class, () -> put("b"));
+        Files.move(directory(), temp.resolve("moved"));
+        Files.createDirectory(directory());
+        disk.heal();
+        awaitText("No database at");
     }
 
     private void awaitText(String text) {

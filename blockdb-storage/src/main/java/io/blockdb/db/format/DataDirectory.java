@@ -6,10 +6,9 @@ import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.DatabaseInUseException;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.NotADatabaseException;
+import io.blockdb.io.DirectoryLock;
 import io.blockdb.io.FileSystem;
-import io.blockdb.io.ReadableFile;
-import io.blockdb.io.Windows;
-import io.blockdb.io.WritableFile;
+import io.blockdb.io.OwnerFile;
 import io.blockdb.ledger.LedgerCopy;
 import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
@@ -18,12 +17,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,11 +31,9 @@ import org.slf4j.LoggerFactory;
  * The directory of a database. Checks what it contains, and locks it.
  *
  * <pre>
- *   LOCK         locked while a process has the directory open for writing; never read, since closing any handle of a
- *                file drops the process's POSIX locks on it
- *   OWNER        process id and host of the lock holder, for error messages
+ *   LOCK, OWNER  keep a second writer out; see {@link DirectoryLock}
  *   ledger/      segments and the record of the last clean close; not replaceable. As a mount point or a symbolic
- *                link it has a LOCK of its own, because a second data directory may then lead to the same files
+ *                link it has a lock of its own, because a second data directory may then lead to the same files
  *   keys/        signing keys, readable only by their owner, and the newest signed checkpoint; not replaceable
  *   index/       manifest and SSTables; derived from the ledger
  *   tree/        the ledger tree; derived from the ledger
@@ -48,11 +44,10 @@ import org.slf4j.LoggerFactory;
  *   PROBE        written by a server to test whether the disk accepts writes again, and deleted at once
  * </pre>
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: one thread opens and closes it; any thread may use it in between.
  */
 public final class DataDirectory implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
-    private static final Pattern OWNER_TEXT = Pattern.compile("process (\\d{1,18}) on host (.*)");
     private static final String MEMBER_MARK = "raft/PEER";
     private static final String PAST = "PAST";
     /** The file in which a server remembers its continuous backup. */
@@ -64,8 +59,8 @@ public final class DataDirectory implements Closeable {
     /** Its name while the restore moves the files out of it. */
     public static final String RESTORED = "RESTORING.proved";
 
-    private static final String LOCK = "LOCK";
-    private static final String OWNER = "OWNER";
+    private static final String LOCK = DirectoryLock.FILE_NAME;
+    private static final String OWNER = OwnerFile.NAME;
     private static final String LEDGER = "ledger";
     private static final String INDEX = "index";
     private static final String KEYS = "keys";
@@ -98,14 +93,15 @@ public final class DataDirectory implements Closeable {
 
     private final FileSystem fileSystem;
     private final Path root;
-    private final boolean readOnly;
-    private FileSystem.@Nullable Lock lock;
-    private FileSystem.@Nullable Lock ledgerLock;
+    private final FileSystem.@Nullable Lock sharedLock;
+    private final @Nullable DirectoryLock lock;
+    private @Nullable DirectoryLock ledgerLock;
 
-    private DataDirectory(FileSystem fileSystem, Path root, boolean readOnly, FileSystem.@Nullable Lock lock) {
+    private DataDirectory(
+            FileSystem fileSystem, Path root, FileSystem.@Nullable Lock sharedLock, @Nullable DirectoryLock lock) {
         this.fileSystem = fileSystem;
         this.root = root;
-        this.readOnly = readOnly;
+        this.sharedLock = sharedLock;
         this.lock = lock;
     }
 
@@ -123,20 +119,19 @@ public final class DataDirectory implements Closeable {
             throw new NoDatabaseException("No database at " + root);
         }
         if (readOnly) {
-            return new DataDirectory(fileSystem, root, true, sharedLock(fileSystem, root));
+            return new DataDirectory(fileSystem, root, sharedLock(fileSystem, root), null);
         }
         refuseIfPast(fileSystem, root);
         fileSystem.createDirectories(root);
-        FileSystem.Lock lock = fileSystem.lock(root.resolve(LOCK), false);
+        DirectoryLock lock = DirectoryLock.exclusive(fileSystem, root);
         if (lock == null) {
             throw inUse(fileSystem, root);
         }
-        DataDirectory directory = new DataDirectory(fileSystem, root, false, lock);
+        DataDirectory directory = new DataDirectory(fileSystem, root, null, lock);
         try {
             directory.checkLedgerLink();
             directory.createSubdirectories(born);
             directory.lockLedger(born);
-            directory.writeOwner();
             return directory;
         } catch (IOException | RuntimeException | Error e) {
             directory.closeAfter(e);
@@ -155,7 +150,7 @@ public final class DataDirectory implements Closeable {
         if (!isInitialized(fileSystem, root)) {
             throw new NoDatabaseException("No database at " + root);
         }
-        return new DataDirectory(fileSystem, root, true, null);
+        return new DataDirectory(fileSystem, root, null, null);
     }
 
     /**
@@ -287,7 +282,7 @@ public final class DataDirectory implements Closeable {
     private static FileSystem.@Nullable Lock sharedLock(FileSystem fileSystem, Path root) throws IOException {
         FileSystem.Lock lock;
         try {
-            lock = fileSystem.lock(root.resolve(LOCK), true);
+            lock = DirectoryLock.shared(fileSystem, root);
         } catch (IOException noLockToBeHad) {
             LOG.debug("reading {} without a lock: {}", root, noLockToBeHad.toString());
             return null;
@@ -299,39 +294,30 @@ public final class DataDirectory implements Closeable {
     }
 
     private static DatabaseInUseException inUse(FileSystem fileSystem, Path root) {
-        String holder = writer(fileSystem, root);
+        String holder = OwnerFile.writer(fileSystem, root);
         return new DatabaseInUseException("the database at " + root + " is in use by "
                 + (holder == null ? "another process" : holder) + "; only one process may write to it");
     }
 
     /** The process that has the database open for writing, such as "process 12 on host a". Null if none is known. */
     public @Nullable String writer() {
-        return writer(fileSystem, root);
+        return OwnerFile.writer(fileSystem, root);
     }
 
-    private static @Nullable String writer(FileSystem fileSystem, Path root) {
-        try (ReadableFile file = fileSystem.openForReading(root.resolve(OWNER))) {
-            byte[] bytes = new byte[256];
-            int length = file.read(0, bytes, 0, bytes.length);
-            String named = new String(bytes, 0, Math.max(0, length), StandardCharsets.UTF_8).strip();
-            return mayBeAlive(fileSystem, named) ? named : null;
-        } catch (NoSuchFileException e) {
-            return null;
-        } catch (IOException e) {
-            LOG.debug("the process that has {} open is unknown: {}", root, e.toString());
-            return null;
+    /** The files for the writer of this directory. They refuse every change once there may be another writer. */
+    public FileSystem fencedFiles() {
+        FileSystem fenced = lock == null ? fileSystem : lock.fence(fileSystem);
+        return ledgerLock == null ? fenced : ledgerLock.fence(fenced);
+    }
+
+    /** As {@link DirectoryLock#check}. */
+    public void checkLock() throws IOException {
+        if (lock != null) {
+            lock.check();
         }
-    }
-
-    /**
-     * Whether the process in OWNER may still exist. A process that was killed leaves its name behind, although another
-     * one may hold the lock now.
-     */
-    private static boolean mayBeAlive(FileSystem fileSystem, String named) {
-        Matcher owner = OWNER_TEXT.matcher(named);
-        return owner.matches()
-                && (!owner.group(2).equals(hostName(fileSystem))
-                        || ProcessHandle.of(Long.parseLong(owner.group(1))).isPresent());
+        if (ledgerLock != null) {
+            ledgerLock.check();
+        }
     }
 
     /**
@@ -388,36 +374,10 @@ public final class DataDirectory implements Closeable {
         // A link may lead into another data directory, whose writer holds only the lock of that directory.
         boolean ofAnother = target != null && target.endsWith(LEDGER) && fileSystem.exists(target.resolveSibling(LOCK));
         Path file = target != null && ofAnother ? target.resolveSibling(LOCK) : ledger().resolve(LOCK);
-        ledgerLock = fileSystem.lock(file, false);
+        ledgerLock = DirectoryLock.exclusive(fileSystem, Objects.requireNonNull(file.getParent()));
         if (ledgerLock == null) {
             throw new DatabaseInUseException("the ledger at " + ledger() + " is in use through another data directory,"
                     + " which has locked " + file + "; only one process may write to it");
-        }
-    }
-
-    private void writeOwner() throws IOException {
-        Path owner = root.resolve(OWNER);
-        if (fileSystem.exists(owner)) {
-            fileSystem.delete(owner);
-        }
-        byte[] text = ("process " + ProcessHandle.current().pid() + " on host " + hostName(fileSystem) + "\n")
-                .getBytes(StandardCharsets.UTF_8);
-        try (WritableFile file = fileSystem.create(owner)) {
-            file.write(0, text, 0, text.length);
-        }
-    }
-
-    private static String hostName(FileSystem fileSystem) {
-        String name = System.getenv(Windows.IS_HOST ? "COMPUTERNAME" : "HOSTNAME");
-        if (name != null && !name.isEmpty()) {
-            return name;
-        }
-        try (ReadableFile file = fileSystem.openForReading(Path.of("/proc/sys/kernel/hostname"))) {
-            byte[] bytes = new byte[256];
-            return new String(bytes, 0, file.read(0, bytes, 0, bytes.length), StandardCharsets.UTF_8).strip();
-        } catch (IOException e) {
-            LOG.debug("the host name is unknown: {}", e.toString());
-            return "unknown";
         }
     }
 
@@ -470,20 +430,11 @@ public final class DataDirectory implements Closeable {
     /** Unlocks the directory. */
     @Override
     public void close() throws IOException {
-        FileSystem.Lock held = lock;
-        FileSystem.Lock ofLedger = ledgerLock;
-        lock = null;
-        ledgerLock = null;
-        if (held == null) {
-            return;
-        }
-        try (held;
-                ofLedger) {
-            if (!readOnly) {
-                fileSystem.delete(root.resolve(OWNER));
+        try (sharedLock;
+                lock) {
+            if (ledgerLock != null) {
+                ledgerLock.close();
             }
-        } catch (NoSuchFileException goneAlready) {
-            LOG.debug("{} was deleted by somebody else", goneAlready.getMessage());
         }
     }
 }

@@ -17,6 +17,8 @@ import io.blockdb.db.commit.LedgerBootstrap;
 import io.blockdb.db.commit.LocalReplication;
 import io.blockdb.db.commit.OfflineMemberReplication;
 import io.blockdb.db.commit.WritePath;
+import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.erasure.ErasureOperations;
 import io.blockdb.db.erasure.RetentionSweeper;
 import io.blockdb.db.erasure.SpaceReclaimer;
@@ -37,12 +39,16 @@ import io.blockdb.db.stateproofs.TableProvers;
 import io.blockdb.db.verify.Scrubber;
 import io.blockdb.db.verify.Verifier;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.LockLostException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The parts of an open database. They are built and closed here, so the order of both stands in one place.
@@ -50,6 +56,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Components implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(Components.class);
+
     public final DataDirectory directory;
     public final Options options;
     public final LedgerState state;
@@ -129,7 +137,9 @@ public final class Components implements Closeable {
                 ? DataDirectory.openBesideWriter(files, directory)
                 : DataDirectory.open(files, directory, false, options.createIfMissing());
         try {
-            Components parts = new Components(data, options, recovery.run(data, options), replicating);
+            Options fenced = options.withEnvironment(options.environment().withFileSystem(data.fencedFiles()));
+            Components parts = new Components(data, fenced, recovery.run(data, fenced), replicating);
+            parts.startRenewingLock();
             parts.fieldIndexes.begin();
             parts.scrubber.start();
             parts.reclaimer.start();
@@ -159,9 +169,28 @@ public final class Components implements Closeable {
                     throw member.refusal();
                 }
             }
-            new LedgerBootstrap(parts.directory, options, parts.appender).runOrClose(parts);
+            new LedgerBootstrap(parts.directory, parts.options, parts.appender).runOrClose(parts);
         }
         return parts;
+    }
+
+    /** Writes renew the lock themselves. With this, an idle database also takes it back, or notices its loss. */
+    private void startRenewingLock() {
+        Duty duty = state.duties()
+                .add(new Duty("lock", "keeping other writers out", this::renewLock).every(Duration.ofSeconds(1)));
+        if (!options.readOnly()) {
+            duty.start();
+        }
+    }
+
+    private StepResult renewLock() throws IOException {
+        try {
+            directory.checkLock();
+            return StepResult.DONE;
+        } catch (LockLostException e) {
+            state.fail(e);
+            return StepResult.stopped(String.valueOf(e.getMessage()));
+        }
     }
 
     /** Makes what erases old values, and starts it if the options say so. */
@@ -232,6 +261,9 @@ public final class Components implements Closeable {
                 fieldIndexes.close();
                 state.ledger().close();
             }
+        } catch (LockLostException e) {
+            // A sync needs no lock, so no write is lost. Only the record of the clean close is missing.
+            LOG.warn("{}", e.getMessage());
         }
     }
 }

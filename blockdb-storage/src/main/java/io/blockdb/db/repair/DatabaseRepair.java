@@ -123,6 +123,7 @@ public final class DatabaseRepair {
             if (!losses.isEmpty() || !notRepaired.isEmpty()) {
                 return ended(quarantine);
             }
+            data.checkLock();
             rebuild = discardDerived(data, quarantine, mended || !unfinished.isEmpty()) || erasuresAgain;
             // The ledger is good except for the reported damage. Damage of other files does not prevent rebuilding.
             rebuild &= notRepaired.isEmpty();
@@ -225,7 +226,7 @@ public final class DatabaseRepair {
             found = other.lost().size() < found.lost().size() ? other : found;
         }
         for (SegmentRepairPlan plan : found.plans()) {
-            plan.write(fileSystem);
+            plan.write(data.fencedFiles());
             if (plan.replaces()) {
                 quarantine.keep(plan.name(), findings.getOrDefault(plan.name(), "damaged"));
             }
@@ -238,7 +239,7 @@ public final class DatabaseRepair {
             forgetErasures(data, version);
         }
         for (SegmentRepairPlan plan : found.plans()) {
-            plan.install(fileSystem);
+            plan.install(data.fencedFiles());
             steps.add(new RepairReport.Step(plan.name(), String.join(", ", plan.changeTexts())));
         }
         for (LedgerRepairer.LostRange lost : found.lost()) {

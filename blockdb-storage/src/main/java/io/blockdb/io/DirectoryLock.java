@@ -1,0 +1,161 @@
+package io.blockdb.io;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The right to write to a directory.
+ *
+ * <p>A POSIX lock is not enough, because the program around BlockDB drops it by merely reading the locked file. So
+ * there are three guards:
+ *
+ * <ol>
+ * <li>The writer locks {@code LOCK}, and renews that lock with each lease.
+ * <li>It keeps its {@link OwnerFile} open. A process that can see this does not ask for the lock.
+ * <li>A process that gets past both replaces the owner file, and waits until the first writer's <em>lease</em> has
+ *   ended. The first writer gets no new lease without its own file, and {@link #fence changes nothing} without a lease.
+ * </ol>
+ *
+ * <p>docs/decisions/file-access.md has the alternatives and the limits.
+ *
+ * <p>Threading: any thread.
+ */
+public final class DirectoryLock implements Closeable {
+    /** The name of the locked file. */
+    public static final String FILE_NAME = "LOCK";
+
+    /** A renewal takes three system calls, which is more than a write that is not synced. */
+    private static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** The lease of an earlier writer, and time for the write that it began last. */
+    private static final long TAKEOVER_NANOS = 4 * LEASE_NANOS;
+
+    private final Path directory;
+    private final FileSystem.Lock lock;
+    private final OwnerFile owner;
+
+    /** In the time of {@link System#nanoTime}. It is in the past once the lock is lost. */
+    private volatile long leaseEnd = System.nanoTime();
+
+    @GuardedBy("this")
+    private @Nullable String loss;
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    private DirectoryLock(Path directory, FileSystem.Lock lock, OwnerFile owner) {
+        this.directory = directory;
+        this.lock = lock;
+        this.owner = owner;
+    }
+
+    /** Locks an existing directory for writing. Returns null if it is in use, also by this process. */
+    public static @Nullable DirectoryLock exclusive(FileSystem files, Path directory) throws IOException {
+        Path file = directory.resolve(FILE_NAME);
+        // This comes first, because a writer stops if it finds its lock taken.
+        if (OwnerFile.isInUse(files, file)) {
+            return null;
+        }
+        boolean lockWasDeleted = !files.exists(file) && !files.list(directory).isEmpty();
+        FileSystem.Lock lock = files.lock(file, false);
+        if (lock == null) {
+            return null;
+        }
+        try {
+            boolean hadOwner = OwnerFile.delete(files, directory);
+            OwnerFile owner = OwnerFile.create(files, directory);
+            if (owner.hasKey() && (hadOwner || lockWasDeleted)) {
+                awaitEarlierWriter();
+            }
+            return new DirectoryLock(directory, lock, owner);
+        } catch (IOException | RuntimeException | Error e) {
+            try (lock) {
+                throw e;
+            }
+        }
+    }
+
+    /**
+     * Keeps writers out of a directory, and changes nothing. Returns null if it has a writer.
+     *
+     * @throws IOException if locking is impossible
+     */
+    public static FileSystem.@Nullable Lock shared(FileSystem files, Path directory) throws IOException {
+        Path file = directory.resolve(FILE_NAME);
+        return OwnerFile.isInUse(files, file) ? null : files.lock(file, true);
+    }
+
+    /** An interrupt must not shorten this wait. */
+    private static void awaitEarlierWriter() {
+        boolean interrupted = false;
+        long end = System.nanoTime() + TAKEOVER_NANOS;
+        for (long left = TAKEOVER_NANOS; left > 0; left = end - System.nanoTime()) {
+            interrupted |= Thread.interrupted();
+            LockSupport.parkNanos(left);
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** A view of the files that refuses every change once this lock is lost. */
+    public FileSystem fence(FileSystem files) {
+        return owner.hasKey() ? new FencedFileSystem(files, this::check) : files;
+    }
+
+    /**
+     * Returns only if no later writer has begun to read the directory. So such a writer sees all that was written
+     * before this call.
+     *
+     * @throws LockLostException from the first time on that there may be another writer
+     */
+    public void check() throws IOException {
+        if (System.nanoTime() - leaseEnd >= 0) {
+            renew();
+        }
+    }
+
+    private synchronized void renew() throws IOException {
+        // The lease counts from before the look at the file, because this thread may be paused after it.
+        long now = System.nanoTime();
+        if (loss == null && !closed && now - leaseEnd >= 0) {
+            // The lock comes first: while it is held, nobody replaces the file.
+            boolean locked = lock.renew();
+            if (locked && owner.isInPlace()) {
+                leaseEnd = now + LEASE_NANOS;
+            } else {
+                loss = describeLoss();
+                lock.close();
+            }
+        }
+        if (loss != null) {
+            throw new LockLostException(loss);
+        }
+    }
+
+    private String describeLoss() throws IOException {
+        String cause = owner.isInPlace()
+                ? "another process has locked it"
+                : Objects.requireNonNullElse(owner.successor(), "another process")
+                        + " has opened it for writing, or its file " + OwnerFile.NAME + " was deleted or moved";
+        return "this process has stopped writing to " + directory + ", because " + cause
+                + ". Only one process may write to it. Open the database again once no other process has it open";
+    }
+
+    /** Unlocks the directory. The file of a later writer stays. Closing twice is legal. */
+    @Override
+    public synchronized void close() throws IOException {
+        if (!closed) {
+            closed = true;
+            try (lock) {
+                owner.close();
+            }
+        }
+    }
+}

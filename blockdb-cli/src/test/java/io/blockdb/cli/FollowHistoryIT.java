@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@link FollowHistoryTest} with followers in processes of their own, which can be killed, suspended, or of release 0.3.0. */
+/** {@link FollowHistoryTest} with followers in processes of their own, which can be killed, suspended, or of an earlier release. */
 class FollowHistoryIT extends FollowFixture {
 
     private static final String LOCKS = "FROM pg_locks JOIN pg_stat_activity USING (pid)"
@@ -120,11 +120,11 @@ class FollowHistoryIT extends FollowFixture {
         query("ALTER TABLE p ALTER n TYPE numeric USING n * 100; " + oracle.dump());
         oracle.rename("f");
         oracle.write(30, random);
-        says(0, "took over", follow("--once " + HistoryOracle.OPTIONS));
-        assertEquals(1, recorded("takeover").size());
+        says(0, PreviousRelease.IS_0_3 ? "took over" : "Recorded", follow("--once " + HistoryOracle.OPTIONS));
+        assertEquals(PreviousRelease.IS_0_3 ? 1 : 0, recorded("takeover").size());
         assertEquals(List.of(), recorded("gap"));
         assertEquals(1, recorded("repair").size(), "only the migrated table is compared");
-        previous(2, "--once");
+        previous(PreviousRelease.IS_0_3 ? 2 : 0, "--once");
         oracle.migrateBesideWriters(() -> null);
         says(0, "Recorded", follow("--once"));
         oracle.verify(client);

@@ -25,7 +25,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -223,7 +222,7 @@ final class PreviousReleaseIT {
 
             assertTrue(here(0, first + " evidence -t people --from 2020-01-01 --yes --output ./old.html")
                     .out()
-                    .contains("The choice of records is not proved"));
+                    .contains(PreviousRelease.IS_0_3 ? "The choice of records is not proved" : "All 5 writes: proved"));
             run(previous, "cli check old.html --key all.vkey");
             for (ClusterMember member : members) {
                 upgradeDuringWrites(member, members);
@@ -233,7 +232,7 @@ final class PreviousReleaseIT {
                         "cli --url " + member.url()
                                 + " table create people --policy versioned --erasable --erase-after 90d");
                 checkEachHasEverything(members, shards);
-                answerAQuestion(member, members.indexOf(member) > 0);
+                answerAQuestion(member, !PreviousRelease.IS_0_3 || members.indexOf(member) > 0);
                 eraseAndTakeAJob(member, members);
             }
 
@@ -248,7 +247,7 @@ final class PreviousReleaseIT {
         }
     }
 
-    /** The leader merges the proposals of the upgraded members, while the third member writes too. */
+    /** An upgraded leader merges the proposals of all members, except those of 0.3.0. */
     @Test
     void itsMemberAppliesMergedProposals() throws Exception {
         List<ClusterMember> members = ClusterMember.prepare(3, temp);
@@ -270,7 +269,11 @@ final class PreviousReleaseIT {
                 old.awaitServing();
             }
             Map<Long, Set<Integer>> proposers = new TreeMap<>();
-            while (Collections.frequency(proposers.values(), Set.of(0, 1)) < 10) {
+            Set<Integer> merged = PreviousRelease.IS_0_3 ? Set.of(0, 1) : Set.of(0, 2);
+            while (proposers.values().stream()
+                            .filter(block -> block.containsAll(merged))
+                            .count()
+                    < 10) {
                 List<CompletableFuture<Commit>> puts = new ArrayList<>();
                 for (int i = 0; i < 24; i++) {
                     puts.add(clients.get(i % 3).putAsync(Key.of("orders", proposers.size() + "-" + i), new byte[1]));
@@ -282,7 +285,9 @@ final class PreviousReleaseIT {
                 }
             }
 
-            assertTrue(proposers.values().stream().noneMatch(block -> block.contains(2) && block.size() > 1));
+            if (PreviousRelease.IS_0_3) {
+                assertTrue(proposers.values().stream().noneMatch(block -> block.contains(2) && block.size() > 1));
+            }
             // A repeated put answers with the block of the first one, as that member has it.
             Key last = Key.of("orders", "last");
             assertEquals(
@@ -294,14 +299,18 @@ final class PreviousReleaseIT {
         }
     }
 
-    /** Only upgraded members sign a count. The previous release calls the file too new. */
+    /** Members of 0.3.0 sign no count, and that release calls the file too new. */
     private void answerAQuestion(ClusterMember upgraded, boolean majority) throws Exception {
         here(0, "--url " + upgraded.url() + " evidence -t people --from 2020-01-01 --output ./answer.html");
         String checked =
                 here(0, "check ./answer.html --key ./all.vkey --threshold 2").out();
         assertTrue(checked.contains(majority ? "All 5 writes: proved" : "choice of records is not proved"), checked);
         String said = run(previous, "cli check answer.html --key all.vkey 2>&1 || echo exit $?");
-        assertTrue(said.contains("version 3") && said.contains("exit 3") && !said.contains("forged"), said);
+        if (PreviousRelease.IS_0_3) {
+            assertTrue(said.contains("version 3") && said.contains("exit 3") && !said.contains("forged"), said);
+        } else {
+            assertTrue(said.contains("All 5 writes: proved") && !said.contains("exit "), said);
+        }
     }
 
     /** The removed server has not heard of its removal. The new one has entered the group, and the leader does not reach it. */
@@ -399,9 +408,10 @@ final class PreviousReleaseIT {
         }
     }
 
-    /** A record's revisions can be erased as soon as one member is upgraded. An old queue works once all are. */
+    /** A record's revisions can be erased through each member that is newer than 0.3.0. An old queue works once all are. */
     private void eraseAndTakeAJob(ClusterMember upgraded, List<ClusterMember> members) {
         ClusterMember last = members.get(members.size() - 1);
+        boolean lastIsOld = PreviousRelease.IS_0_3 && !upgraded.equals(last);
         Key record = Key.of("notes", upgraded.id());
         try (BlockDbClient client = upgraded.client();
                 BlockDbClient other = last.client()) {
@@ -409,7 +419,7 @@ final class PreviousReleaseIT {
             for (int i = 0; i < 3; i++) {
                 client.put(record, "note " + i);
             }
-            if (!upgraded.equals(last)) {
+            if (lastIsOld) {
                 assertThrows(RefusedException.class, () -> other.eraseRevisions(record, RevisionScope.ALL, "asked"));
             }
             assertEquals(2, client.eraseRevisions(record, RevisionScope.OLDER, "asked"));
@@ -434,7 +444,7 @@ final class PreviousReleaseIT {
                 client.write(deletes);
             }
             client.put(Key.of("jobs", "next"), "send");
-            if (upgraded.equals(last)) {
+            if (!lastIsOld) {
                 await("the leader knows that all are upgraded", () -> takesAJob(client));
             } else {
                 assertFalse(takesAJob(client));

@@ -89,7 +89,7 @@ final class Compliance {
         }
     }
 
-    /** The previous release needs a command for each value. */
+    /** The first year does it as in 0.3.0, with a command for each value. */
     private static List<String> erasures(Deployment database, Key key) throws IOException {
         String erase = "erase " + key.text() + " --table " + key.table() + " --reason request";
         if (database.release == Release.CURRENT) {

@@ -118,7 +118,7 @@ final class Operator {
         return lost;
     }
 
-    /** signing-keys.md, "Change the key". The previous release cannot prepare a key. */
+    /** signing-keys.md, "Change the key". The first year does it as in 0.3.0, without preparing a key. */
     void changeSigningKeys() throws Exception {
         for (Machine machine : database.machines) {
             if (database.release == Release.CURRENT) {
@@ -149,7 +149,7 @@ final class Operator {
         installCertificate(renewed);
     }
 
-    /** The end of the same section. It also makes the first certificate, because the previous release cannot. */
+    /** The end of the same section. It also makes the first certificate. */
     void replaceAuthority() throws Exception {
         Path spare = Path.of("spare");
         Terminal.offline(Release.CURRENT).run("init %s", spare);

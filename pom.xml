@@ -52,9 +52,9 @@
     <blockdb.jvm.cryptography>-XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=../tools/testing/compiler-directives.json</blockdb.jvm.cryptography>
     <blockdb.jvm.tests>-Xmx1g ${blockdb.jvm.compiler} -XX:+UseParallelGC</blockdb.jvm.tests>
     <!-- Surefire's and failsafe's own properties. Several JVMs share the test classes of a module, so tests must share no
-         port and no file. The profiles full and soak leave out fewer JUnit tags. -->
+         port and no file. The profiles gate, full and soak leave out fewer JUnit tags. -->
     <forkCount>2</forkCount>
-    <excludedGroups>full,soak,${blockdb.namedOnly}</excludedGroups>
+    <excludedGroups>gate&amp;!smoke,full,soak,${blockdb.namedOnly}</excludedGroups>
     <!-- Tests with this tag run only if -Dit.test names them. -->
     <blockdb.namedOnly>previous-release</blockdb.namedOnly>
     <!-- The log of each class goes to CLASS-output.txt, beside its report. -->
@@ -63,6 +63,9 @@
     <blockdb.timeout>10m</blockdb.timeout>
     <!-- The tests of a module that the profile only-full runs. Empty means all. -->
     <blockdb.groups>full</blockdb.groups>
+    <!-- Each skips the tests of some modules, so that .ci/release can run the profile full in parts. -->
+    <blockdb.skip.engine>false</blockdb.skip.engine>
+    <blockdb.skip.cluster>false</blockdb.skip.cluster>
     <blockdb.full>false</blockdb.full>
     <blockdb.soak>false</blockdb.soak>
     <!-- How long a test waits for a condition. -->
@@ -944,7 +947,15 @@
         <module>benchmarks</module>
       </modules>
     </profile>
-    <!-- A test that is named with -Dtest runs even if it has the tag full, and logs to the console.
+    <!-- Adds the tests with the tag gate, which are slow, or need a cluster or another program. -->
+    <profile>
+      <id>gate</id>
+      <properties>
+        <excludedGroups>full,soak,${blockdb.namedOnly}</excludedGroups>
+      </properties>
+    </profile>
+
+    <!-- A test that is named with -Dtest runs even if it has the tag gate or full, and logs to the console.
          Only one module has it, and -am builds others. -->
     <profile>
       <id>named-test</id>
@@ -985,7 +996,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Adds the tests with the tag full, and larger samples. -->
+    <!-- Adds the tests with the tags gate and full, and larger samples. -->
     <profile>
       <id>full</id>
       <properties>
@@ -994,7 +1005,7 @@
         <blockdb.timeout>30m</blockdb.timeout>
       </properties>
     </profile>
-    <!-- With the profile full: leaves out the tests that every build runs, except those of the proofs and the engine. -->
+    <!-- With the profile full: leaves out the tests that the profile gate runs, except those of the proofs and the engine. -->
     <profile>
       <id>only-full</id>
       <properties>

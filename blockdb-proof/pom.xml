@@ -15,6 +15,7 @@
   <properties>
     <blockdb.jvm.compiler>${blockdb.jvm.cryptography}</blockdb.jvm.compiler>
     <blockdb.groups/>
+    <skipTests>${blockdb.skip.engine}</skipTests>
   </properties>
 
   <dependencies>

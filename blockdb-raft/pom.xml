@@ -16,6 +16,7 @@
     <blockdb.await.seconds>60</blockdb.await.seconds>
     <!-- These tests often wait for servers, so a third JVM fills the two cores. -->
     <forkCount>3</forkCount>
+    <skipTests>${blockdb.skip.cluster}</skipTests>
   </properties>
 
   <dependencies>

@@ -15,6 +15,7 @@
   <properties>
     <!-- These tests often wait for servers, so a third JVM fills the two cores. -->
     <forkCount>3</forkCount>
+    <skipTests>${blockdb.skip.cluster}</skipTests>
   </properties>
 
   <dependencies>

@@ -16,6 +16,7 @@
     <blockdb.await.seconds>60</blockdb.await.seconds>
     <blockdb.jvm.compiler>${blockdb.jvm.cryptography}</blockdb.jvm.compiler>
     <blockdb.groups/>
+    <skipTests>${blockdb.skip.engine}</skipTests>
   </properties>
 
   <dependencies>

@@ -50,7 +50,7 @@ final class RaftRulesTest {
             "replace-disk+blackout:append@f2#1",
             "shards-replace");
 
-    /** The cases of every build. Each fails if the guard that its comment names is taken out. */
+    /** The cases of the gate. Each fails if the guard that its comment names is taken out. */
     private static List<String> fixedCases(Rule rule) {
         return switch (rule) {
             // AppendQueue holds back the answer to a repeated entry until its sync.

@@ -6,14 +6,16 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Random numbers for repeatable tests. The seed is new in every run unless {@code -Dblockdb.seed} or the variable
- * {@code TEST_SEED} sets it. A failing test prints the command that repeats it. JUnit finds this class through
- * META-INF/services, so a test only has to call {@link #random}.
+ * Random numbers for repeatable tests. {@code -Dblockdb.seed} or the variable {@code TEST_SEED} sets the seed. Otherwise
+ * it is fixed, so that a newcomer runs cases that have passed; only the profiles full and soak draw a new one. A failing
+ * test prints the command that repeats it. JUnit finds this class through META-INF/services, so a test only has to call
+ * {@link #random}.
  *
  * <p>Threading: call it on the test's own thread.
  */
 public final class Seed implements AfterEachCallback {
     private static final String PROPERTY = "blockdb.seed";
+    private static final long FIXED = 1;
 
     /** The seed of the running test. */
     private static final ThreadLocal<Long> DRAWN = new ThreadLocal<>();
@@ -26,7 +28,8 @@ public final class Seed implements AfterEachCallback {
         Long seed = DRAWN.get();
         if (seed == null) {
             String ofRun = System.getenv().getOrDefault("TEST_SEED", "");
-            seed = Long.getLong(PROPERTY, ofRun.isEmpty() ? new Random().nextLong() : Long.parseLong(ofRun));
+            long unset = Sample.isFull() ? new Random().nextLong() : FIXED;
+            seed = Long.getLong(PROPERTY, ofRun.isEmpty() ? unset : Long.parseLong(ofRun));
             DRAWN.set(seed);
         }
         return seed;

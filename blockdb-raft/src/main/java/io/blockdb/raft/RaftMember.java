@@ -302,7 +302,7 @@ public final class RaftMember implements AutoCloseable {
         if (group.shard() == 0) {
             threads.everyInWorker(UPKEEP_MILLIS, host.generations.duty::attempt);
         }
-        threads.everyInWorker(UPKEEP_MILLIS, () -> faultMonitor.repair(lifecycle.serves()));
+        threads.everyInWorker(UPKEEP_MILLIS, () -> faultMonitor.repair(lifecycle.serves(), this::halt));
     }
 
     /** Founds the ledger of a new cluster as that of a single server. */

@@ -52,6 +52,24 @@ class FaultMonitorTest {
         }
     }
 
+    @Test
+    void anIdleLeaderThatLosesItsDirectoryLeavesTheGroup() throws IOException {
+        try (Members members = Members.formed(root)) {
+            members.awaitSettled();
+            String lost = members.leader();
+            String other = members.follower();
+            Files.delete(members.directory(lost).resolve("OWNER"));
+            await("its problem", () -> members.member(lost).problem().contains("has stopped writing"));
+            await(
+                    "another leader",
+                    () -> !List.of("", lost).contains(members.member(other).leaderId()));
+            put(members.database(other), "after");
+            members.stop(lost);
+            members.start(lost);
+            members.assertIdentical();
+        }
+    }
+
     /** Adds the beginning of an entry, as if the machine had stopped while it was written. */
     private static void tearLastEntry(Path directory) throws IOException {
         Path segment;

@@ -30,15 +30,22 @@ public final class DirectoryLock implements Closeable {
     /** The name of the locked file. */
     public static final String FILE_NAME = "LOCK";
 
-    /** A renewal takes three system calls, which is more than a write that is not synced. */
+    /** A renewal takes four system calls, which is more than a write that is not synced. */
     private static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** The lease of an earlier writer, and time for the write that it began last. */
     private static final long TAKEOVER_NANOS = 4 * LEASE_NANOS;
 
+    private final FileSystem files;
     private final Path directory;
-    private final FileSystem.Lock lock;
     private final OwnerFile owner;
+
+    @GuardedBy("this")
+    private FileSystem.Lock lock;
+
+    /** Of the file that is locked. */
+    @GuardedBy("this")
+    private @Nullable Object lockKey;
 
     /** In the time of {@link System#nanoTime}. It is in the past once the lock is lost. */
     private volatile long leaseEnd = System.nanoTime();
@@ -49,9 +56,12 @@ public final class DirectoryLock implements Closeable {
     @GuardedBy("this")
     private boolean closed;
 
-    private DirectoryLock(Path directory, FileSystem.Lock lock, OwnerFile owner) {
+    private DirectoryLock(
+            FileSystem files, Path directory, FileSystem.Lock lock, @Nullable Object lockKey, OwnerFile owner) {
+        this.files = files;
         this.directory = directory;
         this.lock = lock;
+        this.lockKey = lockKey;
         this.owner = owner;
     }
 
@@ -68,12 +78,13 @@ public final class DirectoryLock implements Closeable {
             return null;
         }
         try {
+            Object lockKey = files.fileKey(file);
             boolean hadOwner = OwnerFile.delete(files, directory);
             OwnerFile owner = OwnerFile.create(files, directory);
             if (owner.hasKey() && (hadOwner || lockWasDeleted)) {
                 awaitEarlierWriter();
             }
-            return new DirectoryLock(directory, lock, owner);
+            return new DirectoryLock(files, directory, lock, lockKey, owner);
         } catch (IOException | RuntimeException | Error e) {
             try (lock) {
                 throw e;
@@ -126,8 +137,7 @@ public final class DirectoryLock implements Closeable {
         long now = System.nanoTime();
         if (loss == null && !closed && now - leaseEnd >= 0) {
             // The lock comes first: while it is held, nobody replaces the file.
-            boolean locked = lock.renew();
-            if (locked && owner.isInPlace()) {
+            if (renewLock() && owner.isInPlace()) {
                 leaseEnd = now + LEASE_NANOS;
             } else {
                 loss = describeLoss();
@@ -139,13 +149,37 @@ public final class DirectoryLock implements Closeable {
         }
     }
 
+    /** Also replaces a lock file that somebody has deleted as stale. */
+    @GuardedBy("this")
+    private boolean renewLock() throws IOException {
+        Path file = directory.resolve(FILE_NAME);
+        if (Objects.equals(lockKey, files.fileKey(file))) {
+            return lock.renew();
+        }
+        FileSystem.Lock fresh = owner.isInPlace() ? files.lock(file, false) : null;
+        if (fresh == null) {
+            return false;
+        }
+        FileSystem.Lock ofDeletedFile = lock;
+        lock = fresh;
+        ofDeletedFile.close();
+        lockKey = files.fileKey(file);
+        return true;
+    }
+
     private String describeLoss() throws IOException {
+        String stopped = "this process has stopped writing to " + directory + ", because ";
+        if (!files.exists(directory)) {
+            return stopped + "that directory was moved or deleted. Move it back, or restart with its new path;"
+                    + " a start with the old path would create an empty database";
+        }
+        String successor = OwnerFile.writer(files, directory);
         String cause = owner.isInPlace()
                 ? "another process has locked it"
-                : Objects.requireNonNullElse(owner.successor(), "another process")
-                        + " has opened it for writing, or its file " + OwnerFile.NAME + " was deleted or moved";
-        return "this process has stopped writing to " + directory + ", because " + cause
-                + ". Only one process may write to it. Open the database again once no other process has it open";
+                : "another writer has opened it, or its file " + OwnerFile.NAME + " was deleted or replaced"
+                        + (successor == null ? "" : " (it now names " + successor + ")");
+        return stopped + cause + ". Check that this is still the right directory and has no other writer. Then open"
+                + " the database again, or restart the server";
     }
 
     /** Unlocks the directory. The file of a later writer stays. Closing twice is legal. */
@@ -153,7 +187,8 @@ public final class DirectoryLock implements Closeable {
     public synchronized void close() throws IOException {
         if (!closed) {
             closed = true;
-            try (lock) {
+            FileSystem.Lock held = lock;
+            try (held) {
                 owner.close();
             }
         }

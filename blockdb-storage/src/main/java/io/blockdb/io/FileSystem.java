@@ -124,7 +124,7 @@ public interface FileSystem {
         return null;
     }
 
-    /** Whether the process with this id is known to have a file open for writing. */
+    /** Whether the process with this id is known to have a file open for writing, even one that was deleted since. */
     default boolean isOpenForWriting(Path file, long process) {
         return false;
     }

@@ -111,12 +111,6 @@ public final class OwnerFile implements Closeable {
         return key == null || key.equals(files.fileKey(directory.resolve(NAME)));
     }
 
-    /** The writer whose file has replaced this one, if it is known. */
-    @Nullable
-    String successor() {
-        return writer(files, directory);
-    }
-
     /** Deletes the file, unless another one has its name. */
     @Override
     public void close() throws IOException {

@@ -36,10 +36,13 @@ final class ProcessFiles {
 
     private static boolean writesTo(Path descriptor, Path file) throws IOException {
         try {
+            Path target = Files.readSymbolicLink(descriptor);
             // The name comes first, because a look at a stranger's file may hang on a network disk.
-            return Files.readSymbolicLink(descriptor).endsWith(file.getFileName())
-                    && Files.isSameFile(descriptor, file)
-                    // The mode of the link is that of the descriptor.
+            boolean same = target.endsWith(file.getFileName() + " (deleted)")
+                    ? Files.isSameFile(target.resolveSibling("."), file.resolveSibling("."))
+                    : target.endsWith(file.getFileName()) && Files.isSameFile(descriptor, file);
+            // The mode of the link is that of the descriptor.
+            return same
                     && Files.getPosixFilePermissions(descriptor, LinkOption.NOFOLLOW_LINKS)
                             .contains(PosixFilePermission.OWNER_WRITE);
         } catch (NoSuchFileException closedOrDeleted) {

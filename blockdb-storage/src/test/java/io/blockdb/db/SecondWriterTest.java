@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.TreeMap;
@@ -38,8 +39,7 @@ final class SecondWriterTest {
     void theFirstWriterChangesNoByteAfterTheSecondHasComeAndGone() throws IOException {
         BlockDb first = BlockDb.open(directory, Options.defaults());
         first.put(bytes("before"), PAID);
-        hideWriter(directory);
-        try (BlockDb second = BlockDb.open(directory, Options.defaults())) {
+        try (BlockDb second = takeOver(directory, directory)) {
             second.put(bytes("second"), PAID);
         }
         Map<Path, String> left = content();
@@ -67,8 +67,7 @@ final class SecondWriterTest {
                     }
                 }));
         await("some writes", () -> acknowledged.get() > 10);
-        hideWriter(directory);
-        try (BlockDb second = BlockDb.open(directory, Options.defaults())) {
+        try (BlockDb second = takeOver(directory, directory)) {
             assertStopped(refusal.get(1, TimeUnit.MINUTES));
             for (int i = 0; i < acknowledged.get(); i++) {
                 assertArrayEquals(PAID, second.get(bytes("key " + i)), "key " + i);
@@ -83,8 +82,7 @@ final class SecondWriterTest {
     void anIdleWriterSaysThatItHasStoppedAndLeavesTheSecondAlone() throws Exception {
         BlockDb first = BlockDb.open(directory, Options.defaults());
         first.put(bytes("before"), PAID);
-        hideWriter(directory);
-        try (BlockDb second = BlockDb.open(directory, Options.defaults())) {
+        try (BlockDb second = takeOver(directory, directory)) {
             second.put(bytes("second"), PAID);
             await(
                     "a problem of the duty",
@@ -107,17 +105,23 @@ final class SecondWriterTest {
                     Files.createDirectory(directory.resolve(name)).resolve("ledger"), volume);
         }
         BlockDb first = BlockDb.open(directory.resolve("one"), Options.defaults());
-        hideWriter(volume);
-        BlockDb.open(directory.resolve("two"), Options.defaults()).close();
+        takeOver(directory.resolve("two"), volume).close();
         assertStopped(assertThrows(IOException.class, () -> first.put(bytes("after"), PAID)));
         first.close();
     }
 
-    /** Makes the writer look like one in another container that has dropped its lock. It cannot take that back. */
-    private static void hideWriter(Path locked) throws IOException {
+    /** Opens a database whose writer looks like one in another container that has dropped its lock. */
+    private static BlockDb takeOver(Path database, Path locked) throws IOException {
         Files.writeString(locked.resolve("OWNER"), "process 999999999 on host container\n");
-        Files.delete(locked.resolve("LOCK"));
-        Files.createFile(locked.resolve("LOCK"));
+        for (int attempt = 1; ; attempt++) {
+            Files.move(
+                    Files.createFile(locked.resolve("free")), locked.resolve("LOCK"), StandardCopyOption.ATOMIC_MOVE);
+            try {
+                return BlockDb.open(database, Options.defaults());
+            } catch (DatabaseInUseException takenBack) {
+                assertTrue(attempt < 100, takenBack::toString);
+            }
+        }
     }
 
     private static void assertStopped(Throwable failure) {

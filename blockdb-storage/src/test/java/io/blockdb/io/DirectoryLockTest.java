@@ -40,10 +40,10 @@ final class DirectoryLockTest {
             }
             assertNull(DirectoryLock.exclusive(files, directory));
             assertNull(DirectoryLock.shared(files, directory));
-            // An older release does not keep its file open.
-            String text = Files.readString(ownerFile());
-            Files.delete(ownerFile());
-            Files.writeString(ownerFile(), text);
+            // An older release keeps only the lock file open.
+            Files.copy(Files.move(ownerFile(), directory.resolve("aside")), ownerFile());
+            assertNull(DirectoryLock.exclusive(files, directory));
+            Files.delete(lockFile());
             assertNull(DirectoryLock.exclusive(files, directory));
         } finally {
             writer.destroyForcibly().waitFor();
@@ -85,6 +85,7 @@ final class DirectoryLockTest {
             Files.delete(lockFile());
             assertNull(DirectoryLock.exclusive(files, directory));
             lock.check();
+            assertNull(files.lock(lockFile(), false), "it has locked a new file");
         }
     }
 
@@ -136,12 +137,23 @@ final class DirectoryLockTest {
                     () -> fenced.move(old, fresh),
                     () -> fenced.delete(old))) {
                 String message = assertThrows(LockLostException.class, change).getMessage();
-                assertTrue(message.contains("because process 1 on host other has opened it"), message);
+                assertTrue(message.contains("it now names process 1 on host other"), message);
                 assertFalse(message.contains("verify"), message);
             }
         }
         assertEquals(List.of("LOCK", "OWNER", "old"), files.list(directory));
         assertEquals("a", Files.readString(old));
+    }
+
+    @Test
+    void aMovedDirectoryIsNotCreatedAgain() throws IOException {
+        Path data = Files.createDirectory(directory.resolve("data"));
+        try (DirectoryLock lock = lock(data)) {
+            Files.move(data, directory.resolve("moved"));
+            String message = assertThrows(LockLostException.class, lock::check).getMessage();
+            assertTrue(message.contains("Move it back"), message);
+        }
+        assertEquals(List.of("moved"), files.list(directory));
     }
 
     @Test

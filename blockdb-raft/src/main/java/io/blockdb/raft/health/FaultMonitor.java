@@ -1,6 +1,7 @@
 package io.blockdb.raft.health;
 
 import io.blockdb.db.Engine;
+import io.blockdb.io.LockLostException;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.catchup.BlockTransfer;
 import io.blockdb.raft.catchup.SnapshotInstaller;
@@ -13,6 +14,7 @@ import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.writes.Proposer;
 import java.io.IOException;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
@@ -173,8 +175,13 @@ public final class FaultMonitor {
      * Called once a second. May take seconds.
      *
      * @param entered whether this member belongs to its group and has caught up
+     * @param halt takes this member out of its group until the process ends
      */
-    public void repair(boolean entered) {
+    public void repair(boolean entered, Consumer<IOException> halt) {
+        // The votes and the log of this member lie in a directory that is no longer its own.
+        if (failure == null && entered && engine.get().writeFailure() instanceof LockLostException lost) {
+            halt.accept(lost);
+        }
         // A restart needs the disk, and would occupy a thread of Ratis that all groups share.
         if (disk.hangs() || applyStall.tick() || failure != null) {
             return;

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * <p>A damaged ledger is opened read-only and stays so, because only a person can repair it. A database that has lost its
- * lock also stays as it is.
+ * lock is closed, and stays so.
  *
  * <p>Threading: a thread of its own opens and closes the database. All methods may be called from any thread.
  */
@@ -70,6 +70,7 @@ final class DatabaseSupervisor {
     private final AtomicLong openings = new AtomicLong();
     private volatile String ledgerId = "";
     private volatile boolean stopped;
+    private volatile boolean lockLost;
 
     /** Whether another attempt to open the database is scheduled. */
     private final AtomicBoolean asked = new AtomicBoolean();
@@ -149,6 +150,11 @@ final class DatabaseSupervisor {
     /** Id of the ledger in hex, empty before the database was opened once. */
     String ledgerId() {
         return ledgerId;
+    }
+
+    /** Whether the database was closed for good, because its directory may have another writer. */
+    boolean hasLostLock() {
+        return lockLost;
     }
 
     boolean isStopped() {
@@ -260,12 +266,14 @@ final class DatabaseSupervisor {
     private long tryToOpen() {
         BlockDb held = db;
         Throwable failure = held == null ? null : held.engine().writeFailure();
-        if (stopped || (held != null && failure == null && !retry)) {
+        if (stopped || lockLost || (held != null && failure == null && !retry)) {
             return -1;
         }
         if (failure instanceof LockLostException) {
-            // The directory may have been emptied, or replaced with an older copy. Only the operator knows.
-            trouble = failure.getMessage() + ". To do so, restart the server";
+            // Reads would be stale. Only the operator knows whether the directory now holds an older copy.
+            LOG.error("{}", failure.getMessage());
+            lockLost = true;
+            closeFailed(held, String.valueOf(failure.getMessage()));
             return -1;
         }
         long early = notBeforeNanos - System.nanoTime();
@@ -277,7 +285,7 @@ final class DatabaseSupervisor {
         }
         try {
             probe.check();
-            closeForOpening(held);
+            closeFailed(held, "the database is being opened again after a failed write");
             open();
             LOG.info("{} was opened again{}", directory, trouble.isEmpty() ? " and takes writes" : ": " + trouble);
             return retry ? backoff.next() : -1;
@@ -292,11 +300,11 @@ final class DatabaseSupervisor {
     }
 
     /** Closes the database that accepts no more writes. Closing may report the same failure again. */
-    private void closeForOpening(@Nullable BlockDb held) {
+    private void closeFailed(@Nullable BlockDb held, String why) {
         if (held == null) {
             return;
         }
-        trouble = "the database is being opened again after a failed write";
+        trouble = why;
         db = null;
         openings.incrementAndGet();
         try {

@@ -125,7 +125,8 @@ public final class EmbeddedNode extends LocalNode {
         BlockDb held = supervisor.currentDatabase();
         String trouble = supervisor.failureReason();
         if (held == null) {
-            return new NodeStatus(NodeStatus.State.STARTING, trouble);
+            return new NodeStatus(
+                    supervisor.hasLostLock() ? NodeStatus.State.STOPPED : NodeStatus.State.STARTING, trouble);
         }
         Throwable failure = held.engine().writeFailure();
         if (failure != null || !trouble.isEmpty()) {

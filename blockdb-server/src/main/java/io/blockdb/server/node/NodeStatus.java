@@ -17,7 +17,7 @@ public record NodeStatus(State state, String cause) {
         DISK_FULL,
         /** Reads only. */
         READ_ONLY,
-        /** Nothing: the server is stopping. */
+        /** Nothing: the server is stopping, or has lost its directory. */
         STOPPED
     }
 

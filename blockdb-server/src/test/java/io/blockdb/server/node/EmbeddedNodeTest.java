@@ -282,10 +282,10 @@ class EmbeddedNodeTest {
         put("a");
         Files.move(directory(), temp.resolve("moved"));
         Files.move(temp.resolve("other"), directory());
-        awaitText("restart the server");
-        assertEquals(State.READ_ONLY, node.status().state());
-        assertInstanceOf(ReadOnlyException.class, refusal("b"));
-        assertThere("a");
+        awaitState(State.STOPPED);
+        String refusal =
+                assertThrows(UnavailableException.class, node::database).getMessage();
+        assertTrue(refusal.contains("has stopped writing to " + directory()), refusal);
     }
 
     @Test

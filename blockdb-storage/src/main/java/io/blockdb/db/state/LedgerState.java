@@ -16,6 +16,7 @@ import io.blockdb.db.index.TableScanner;
 import io.blockdb.db.rules.OpenParts;
 import io.blockdb.db.rules.ScannedErasures;
 import io.blockdb.db.rules.TableCatalog;
+import io.blockdb.io.LockLostException;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.Ledger;
@@ -408,6 +409,9 @@ public final class LedgerState implements OpenLedger {
             throw new ReadOnlyException("the database was closed", null);
         }
         Throwable cause = writeFailure();
+        if (cause instanceof LockLostException) {
+            throw new ReadOnlyException(String.valueOf(cause.getMessage()), cause);
+        }
         if (cause != null) {
             throw new ReadOnlyException(
                     "the database accepts no more writes because one failed: " + cause.getMessage()

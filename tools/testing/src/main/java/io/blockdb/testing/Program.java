@@ -1,5 +1,6 @@
 package io.blockdb.testing;
 
+import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,6 +34,8 @@ public enum Program {
     NODE("nodejs", List.of("node"), "-e", "require('crypto').webcrypto.subtle.generateKey('Ed25519', false, ['sign'])"),
     /** Version 3 is the first that has this list, and the first that checks Ed25519 signatures of files. */
     OPENSSL("openssl", List.of("openssl"), "list", "-providers"),
+    /** Debian has it on the PATH of root only. */
+    PGBOUNCER("pgbouncer", List.of("pgbouncer", "/usr/sbin/pgbouncer"), "--version"),
     /** Node.js with the package that drives Chromium. */
     PLAYWRIGHT("", List.of("node"), "-e", "require.resolve('playwright-core')") {
         @Override
@@ -41,7 +44,22 @@ public enum Program {
         }
     },
     /** It knows the folder of the server's programs, which Debian keeps off the PATH. */
-    POSTGRESQL("postgresql", List.of("pg_config"), "--bindir"),
+    POSTGRESQL("postgresql", List.of("pg_config"), "--bindir") {
+        /** The client library brings pg_config too, without a server. */
+        @Override
+        boolean works(Path program) throws IOException, InterruptedException {
+            Process process = trialOf(program).start();
+            try (BufferedReader output = process.inputReader()) {
+                String folder = output.readLine();
+                return process.waitFor() == 0 && folder != null && Files.isExecutable(Path.of(folder, "initdb"));
+            }
+        }
+
+        @Override
+        String defect() {
+            return "names no folder with initdb, so the server is missing";
+        }
+    },
     PROMTOOL("prometheus", List.of("promtool"), "--version"),
     PYTHON("python3", List.of("python3"), "-c", "import sys; sys.exit(sys.version_info < (3, 8))"),
     /** A Python that can run the client. */
@@ -93,13 +111,16 @@ public enum Program {
                 return candidate.toString();
             }
         }
-        String reason =
-                (found.isEmpty() ? names.get(0) + " is not on the PATH" : found.get(0) + " is too old or does not work")
-                        + ". " + advice();
+        String reason = (found.isEmpty() ? names.get(0) + " is not on the PATH" : found.get(0) + " " + defect()) + ". "
+                + advice();
         if (required) {
             throw new AssertionError(reason + " (this test may not be skipped, because " + REQUIRED + " is set)");
         }
         return Assumptions.abort(reason);
+    }
+
+    String defect() {
+        return "is too old or does not work";
     }
 
     String advice() {
@@ -121,11 +142,17 @@ public enum Program {
         return found;
     }
 
-    private boolean works(Path program) throws IOException, InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder(program.toString())
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD);
+    boolean works(Path program) throws IOException, InterruptedException {
+        return trialOf(program)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .start()
+                        .waitFor()
+                == 0;
+    }
+
+    ProcessBuilder trialOf(Path program) {
+        ProcessBuilder builder = new ProcessBuilder(program.toString()).redirectError(ProcessBuilder.Redirect.DISCARD);
         builder.command().addAll(trial);
-        return builder.start().waitFor() == 0;
+        return builder;
     }
 }

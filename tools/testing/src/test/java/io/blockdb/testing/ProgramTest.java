@@ -17,7 +17,11 @@ class ProgramTest {
     private Path bin;
 
     private Path install(int exit) throws IOException {
-        Path program = Files.writeString(bin.resolve("promtool"), "#!/bin/sh\nexit " + exit + "\n");
+        return install("promtool", "exit " + exit);
+    }
+
+    private Path install(String name, String command) throws IOException {
+        Path program = Files.writeString(bin.resolve(name), "#!/bin/sh\n" + command + "\n");
         return Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
     }
 
@@ -28,6 +32,17 @@ class ProgramTest {
     @Test
     void findsAProgram() throws Exception {
         assertEquals(install(0).toString(), require(true));
+    }
+
+    @Test
+    void postgresqlIsMissingWithoutItsServer() throws Exception {
+        Path config = install("pg_config", "echo '" + bin + "'");
+        String message = assertThrows(
+                        TestAbortedException.class, () -> Program.POSTGRESQL.require(bin.toString(), false))
+                .getMessage();
+        assertTrue(message.contains("no folder with initdb"), message);
+        install("initdb", "exit 0");
+        assertEquals(config.toString(), Program.POSTGRESQL.require(bin.toString(), true));
     }
 
     @Test

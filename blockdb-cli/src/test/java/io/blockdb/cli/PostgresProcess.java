@@ -28,7 +28,7 @@ public final class PostgresProcess implements AutoCloseable {
 
     static final Pattern URL_IN_MANUAL = Pattern.compile("postgresql://ann@localhost:5432/\\w+");
     static final String PASSWORD = "p@ss+word";
-    private static final boolean ROOT = System.getProperty("user.name").equals("root");
+    static final boolean ROOT = System.getProperty("user.name").equals("root");
 
     private final Path programs;
     private final Path folder;
@@ -105,7 +105,12 @@ public final class PostgresProcess implements AutoCloseable {
 
     /** Runs pgbench, and returns what it has printed. */
     String pgbench(String... arguments) throws Exception {
-        ProcessBuilder builder = Launched.prepare(programs + "/pgbench");
+        return client("pgbench", arguments);
+    }
+
+    /** Runs a program of PostgreSQL with the address as its last argument, and returns what it has printed. */
+    String client(String program, String... arguments) throws Exception {
+        ProcessBuilder builder = Launched.prepare(programs + "/" + program);
         builder.command().addAll(List.of(arguments));
         builder.command().add(url());
         Launched.Outcome outcome = Launched.run(builder);

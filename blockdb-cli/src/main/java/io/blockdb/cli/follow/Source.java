@@ -57,7 +57,7 @@ final class Source implements AutoCloseable {
     /** @param chosen null for the name of the database */
     Source(PostgresUrl url, @Nullable FollowerName chosen) throws SQLException {
         this.url = url.withDeadline();
-        sql = new SqlSession(this.url, true);
+        sql = SqlSession.exclusive(this.url);
         try {
             version = Integer.parseInt(sql.value("SHOW server_version_num")) / 10_000;
             if (version < VERSION_MIN) {
@@ -116,7 +116,7 @@ final class Source implements AutoCloseable {
     }
 
     private SqlSession open(PostgresUrl address) throws SQLException {
-        SqlSession session = new SqlSession(address, true);
+        SqlSession session = SqlSession.exclusive(address);
         try {
             prepare(session);
             return session;

@@ -30,8 +30,8 @@ final class MirrorCatalog {
 
     /** Becomes the only writer for as long as the connection lasts, and creates the catalog if there is none. */
     void lock() throws SQLException {
-        String lock = "SELECT pg_advisory_lock(hashtextextended(" + SqlSession.literal(state) + ", 0))";
-        if (!sql.executeWithin(LOCK_WAIT_MILLIS, lock)) {
+        long key = Long.parseLong(sql.value("SELECT hashtextextended(?, 0)", state));
+        if (!sql.lockWithin(LOCK_WAIT_MILLIS, key)) {
             throw new SQLException(
                     "another mirror writes to the schema '" + schema + "': stop it, or choose another --schema",
                     SqlSession.LOCK_NOT_AVAILABLE);

@@ -18,6 +18,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.PGProperty;
 
 /** The address of a PostgreSQL database. Its text and its messages never have the password. */
 public final class PostgresUrl {
@@ -31,7 +32,7 @@ public final class PostgresUrl {
     private static final int SILENCE_SECONDS = 30;
 
     private static final Map<String, String> REPLICATION =
-            Map.of("replication", "database", "preferQueryMode", "simple", "assumeMinServerVersion", "10");
+            Map.of("replication", "database", "preferQueryMode", "simple");
 
     private final String argument;
     private final String place;
@@ -54,6 +55,8 @@ public final class PostgresUrl {
         }
         properties.putAll(
                 Map.of("ApplicationName", "blockdb " + command, "tcpKeepAlive", "true", "loginTimeout", "30"));
+        // Otherwise the driver sends the application's name with SET, which a pool may pass on to its next client.
+        properties.setProperty("assumeMinServerVersion", "10");
         for (String name : List.of("user", "password", "sslmode", "sslrootcert")) {
             set(name, variables.apply("PG" + name.toUpperCase(Locale.ROOT)));
         }
@@ -137,13 +140,31 @@ public final class PostgresUrl {
         return silenceSeconds > 0;
     }
 
-    /** @param serverWorks whether a silent connection may wait beyond its deadline */
+    boolean isForReplication() {
+        return properties.containsKey("replication");
+    }
+
+    /** After how many runs the driver may keep a statement on the server. */
+    int prepareThreshold() throws SQLException {
+        return PGProperty.PREPARE_THRESHOLD.getInt(properties);
+    }
+
+    /**
+     * Opens a connection that keeps no statement on the server, because it may be shared.
+     *
+     * @param serverWorks whether a silent connection may wait beyond its deadline
+     */
     Connection connect(BooleanSupplier serverWorks) throws SQLException {
         String address = "jdbc:postgresql://" + place;
+        Properties stateless = new Properties();
+        stateless.putAll(properties);
+        PGProperty.PREPARE_THRESHOLD.set(stateless, 0);
+        // With "always", the driver would make the whole session read-only.
+        stateless.remove("readOnlyMode", "always");
         return hasDeadline()
                 ? DeadlineSocket.Factory.connect(
-                        address, properties, new DeadlineSocket.Deadline(silenceSeconds, serverWorks))
-                : new org.postgresql.Driver().connect(address, properties);
+                        address, stateless, new DeadlineSocket.Deadline(silenceSeconds, serverWorks))
+                : new org.postgresql.Driver().connect(address, stateless);
     }
 
     @Override

@@ -3,13 +3,9 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,17 +23,6 @@ class FollowColumnsTest extends FollowFixture {
 
     private void once(String options) {
         says(0, "Recorded", follow("--once " + options));
-    }
-
-    /** Searches the ledger's own files, which have every key and value that was ever written. */
-    private void assertLedger(String text, boolean expected) throws IOException {
-        boolean found = false;
-        try (Stream<Path> files = Files.walk(temp.resolve("db/ledger"))) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                found |= Files.readString(file, StandardCharsets.ISO_8859_1).contains(text);
-            }
-        }
-        assertEquals(expected, found, text);
     }
 
     @ParameterizedTest

@@ -9,6 +9,8 @@ import io.blockdb.client.Scan;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -17,6 +19,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -152,6 +155,17 @@ abstract class FollowFixture {
         return records(client, "postgres_transactions").values().stream()
                 .filter(json -> json.startsWith("{\"kind\":\"" + kind))
                 .toList();
+    }
+
+    /** Searches the ledger's own files, which have every key and value that was ever written. */
+    void assertLedger(String text, boolean expected) throws IOException {
+        boolean found = false;
+        try (Stream<Path> files = Files.walk(temp.resolve("db/ledger"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                found |= Files.readString(file, StandardCharsets.ISO_8859_1).contains(text);
+            }
+        }
+        assertEquals(expected, found, text);
     }
 
     void erase(String table, String key) {

@@ -125,7 +125,7 @@ record FollowRemoval(Source source, RemoteDatabase server, HashSecret secret, Fo
         SchemaTables schemas = new SchemaTables(source);
         Map<String, TableName> unknown = new HashMap<>();
         named.stream()
-                .filter(name -> !state.tables().containsKey(name))
+                .filter(name -> !state.tables().containsKey(name) && !state.hasUnbound(name.toString()))
                 .forEach(name -> unknown.put(name.toString(), name));
         Map<TableName, TableState> declined = new TreeMap<>();
         List<SchemaTables.Found> waiting = SchemaTables.wanted(state, schemas.find(state));

@@ -3,7 +3,9 @@ package io.blockdb.cli.follow;
 import io.blockdb.base.TableName;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +37,14 @@ record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission,
                 lost = e.problem();
             }
         }
-        FollowState state = takeOver(source, writer, progress, rebind(position.state(), identity));
+        FollowState state = withoutUnusedNumbers(position.state());
+        if (!identity.system().equals(state.identity().system())
+                || identity.database() != state.identity().database()) {
+            state = rebind(state);
+        } else if (lost != null) {
+            state = rebindColumns(state, unreadable != null || !hasHistory(identity, position));
+        }
+        state = takeOver(source, writer, progress, state);
         boolean restarting = repair || position.lsn() == 0;
         Set<String> gaps = new LinkedHashSet<>(lost == null ? List.of() : List.of(lost));
         if (restarting && position.lsn() != 0 && lost == null) {
@@ -88,28 +97,67 @@ record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission,
     }
 
     /**
-     * Finds the tables in another database. {@code pg_upgrade} keeps their ids. A restored dump keeps only their names, and an
-     * old id may then be that of any table.
+     * Release 0.4.0 could keep the numbers of columns across a restore. A table in doubt is left alone, because its choice may be
+     * newer than its stamp.
      */
-    private FollowState rebind(FollowState state, Source.Identity found) throws IOException, SQLException {
-        if (found.system().equals(state.identity().system())
-                && found.database() == state.identity().database()) {
-            return state;
-        }
-        SourceCatalog catalog = new SourceCatalog(source);
-        List<TableName> followed = state.followed();
-        Map<String, Long> named = catalog.resolve(
-                followed.stream().map(name -> state.table(name).sourceName()).toList());
-        Map<Long, SourceTable> kept = catalog.read(state, followed).tables();
-        Map<TableName, TableState> rebound = new TreeMap<>();
-        for (TableName name : followed) {
+    private static FollowState withoutUnusedNumbers(FollowState state) {
+        Map<TableName, TableState> corrected = new TreeMap<>();
+        for (TableName name : state.select(table -> table.doubt() == null)) {
             TableState table = state.table(name);
-            SourceTable same = kept.get(table.oid());
-            boolean renamed = same != null && same.membership() != 0 && !named.containsValue(same.oid());
-            long oid = named.getOrDefault(table.sourceName(), renamed ? table.oid() : 0);
-            TableState bound = table.boundTo(List.of(oid), table.membership());
-            rebound.put(
-                    name, oid == table.oid() ? bound : bound.with(table.choice().forSuccessor()));
+            corrected.put(name, table.with(table.choice().upTo(table.stamp().lastNumber())));
+        }
+        return state.with(corrected);
+    }
+
+    /**
+     * Finds the tables in another database. {@code pg_upgrade} keeps their ids. A restored dump keeps only their names. An old id
+     * may then be that of any table, even of the same one with other numbers for its columns.
+     */
+    private FollowState rebind(FollowState state) throws IOException, SQLException {
+        SourceCatalog catalog = new SourceCatalog(source);
+        // A followed table comes first, because it may have the last name of a removed one.
+        List<TableName> sought = new ArrayList<>(state.followed());
+        sought.addAll(state.select(table -> table.status() == TableState.Status.REMOVED));
+        Map<String, Long> named = catalog.resolve(
+                sought.stream().map(name -> state.table(name).sourceName()).toList());
+        Map<Long, SourceTable> byName =
+                new HashMap<>(catalog.read(named.values()).tables());
+        Map<Long, SourceTable> byOid = new HashMap<>(catalog.read(state, sought).tables());
+        byOid.keySet().removeAll(byName.keySet());
+        Map<TableName, TableState> rebound = new TreeMap<>();
+        for (TableName name : sought) {
+            TableState table = state.table(name);
+            SourceTable found = byName.remove(named.getOrDefault(table.sourceName(), TableState.NO_OID));
+            SourceTable same = byOid.remove(table.oid());
+            boolean renamed = found == null
+                    && same != null
+                    && (same.membership() != 0) == (table.status() == TableState.Status.FOLLOWED)
+                    && same.stamp().resembles(table.stamp());
+            rebound.put(name, table.restoredAs(renamed ? same : found));
+        }
+        state.select(table -> table.status() == TableState.Status.DROPPED)
+                .forEach(name -> rebound.put(name, state.table(name).restoredAs(null)));
+        return state.with(rebound);
+    }
+
+    /**
+     * A database that went back in time keeps its tables, but gives out the numbers of the lost columns again.
+     *
+     * @param rewound whether the log shows that. Otherwise only a table that has lost numbers does
+     */
+    private FollowState rebindColumns(FollowState state, boolean rewound) throws IOException, SQLException {
+        List<TableName> chosen = state.select(table ->
+                table.status() != TableState.Status.DROPPED && !table.choice().isAll());
+        Map<Long, SourceTable> tables =
+                new SourceCatalog(source).read(state, chosen).tables();
+        Map<TableName, TableState> rebound = new TreeMap<>();
+        for (TableName name : chosen) {
+            TableState table = state.table(name);
+            SourceTable found = tables.get(table.oid());
+            if (found != null
+                    && (rewound || found.stamp().lastNumber() < table.stamp().lastNumber())) {
+                rebound.put(name, table.restoredAs(found));
+            }
         }
         return state.with(rebound);
     }
@@ -125,7 +173,8 @@ record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission,
                 throw table.problem();
             }
         }
-        if (!followed.isEmpty()) {
+        // The slot needs the publication even if all tables wait.
+        if (!state.select(table -> table.status() != TableState.Status.REMOVED).isEmpty()) {
             new Publication(source).publish(tables, List.of(), true);
         }
         Map<Long, SourceTable> published = catalog.read(state, followed).tables();
@@ -151,11 +200,15 @@ record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission,
         } else if (slot.confirmed() == position.lsn()) {
             return position;
         }
+        return hasHistory(identity, position) ? position : position.restartedAt(0);
+    }
+
+    private boolean hasHistory(Source.Identity identity, Position position) throws SQLException {
         try {
             source.requireHistory(identity, position);
-            return position;
+            return true;
         } catch (FollowException otherHistory) {
-            return position.restartedAt(0);
+            return false;
         }
     }
 

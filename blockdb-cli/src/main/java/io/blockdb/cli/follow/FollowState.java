@@ -55,6 +55,11 @@ record FollowState(
         return select(table -> table.doubt() != null);
     }
 
+    /** Whether a table that had this name before a restore has no id since. */
+    boolean hasUnbound(String name) {
+        return !select(table -> table.isUnbound(name)).isEmpty();
+    }
+
     List<TableName> select(Predicate<TableState> wanted) {
         return tables.entrySet().stream()
                 .filter(table -> wanted.test(table.getValue()))

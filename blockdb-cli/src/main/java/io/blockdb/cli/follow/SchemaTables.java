@@ -165,23 +165,6 @@ record SchemaTables(Source source) {
                         cure);
     }
 
-    /**
-     * Why a table may not take over the name and the choice of another; null if it may. Only names carry an exclusion over. So a
-     * column that was renamed just before its table was rebuilt would come back unnoticed. A list of columns has no such risk.
-     */
-    static @Nullable FollowException objectionToSuccessor(TableState former, SourceTable table) {
-        List<String> before = hidden(former.choice(), former.stamp());
-        List<String> now = hidden(former.choice().forSuccessor(), table.stamp());
-        if (!former.choice().listed().names().isEmpty() || now.size() >= before.size()) {
-            return null;
-        }
-        return FollowException.refusal(
-                "it replaces a table whose columns "
-                        + before.stream().filter(name -> !now.contains(name)).toList()
-                        + " are left out, and may have them under other names",
-                "Start the follower with --exclude for their new names. If they are gone, start it with --columns");
-    }
-
     /** The columns that a choice leaves out. Those of the key are not among them, because they are hashed under any name. */
     private static List<String> hidden(ColumnChoice choice, Stamp stamp) {
         return stamp.numberedColumns().stream()
@@ -211,11 +194,9 @@ record SchemaTables(Source source) {
                 .count();
         long shown = columns.stream().filter(column -> !choice.hides(column)).count();
         return (sharedHidden > 0 && 2 * (shown - lacking + sharedHidden) > columns.size())
-                || (lacking == 0 && shown < columns.size() && types(stamp).equals(types(other.stamp())));
-    }
-
-    private static List<Long> types(Stamp stamp) {
-        return stamp.columns().stream().map(Stamp.Column::type).toList();
+                || (lacking == 0
+                        && shown < columns.size()
+                        && stamp.types().equals(other.stamp().types()));
     }
 
     private static Set<String> columnNames(Stamp stamp) {
@@ -250,11 +231,11 @@ record SchemaTables(Source source) {
     private String reason(FollowState state, Found found, SourceTable table) {
         ColumnChoice inherited = state.select(former -> former.names().contains(table.name())).stream()
                 .findFirst()
-                .map(name -> state.table(name).choice().forSuccessor())
+                .map(name -> state.table(name).choiceFor(table))
                 .orElse(ColumnChoice.ALL);
         FollowException objection = table.problem();
         for (TableName former : predecessors(state, table.name())) {
-            objection = objection != null ? objection : objectionToSuccessor(state.table(former), table);
+            objection = objection != null ? objection : state.table(former).objectionTo(table);
         }
         if (objection == null && state.schemas().contains(found.schema())) {
             objection = objection(state, table, inherited);

@@ -63,6 +63,40 @@ record Stamp(
                 .toList();
     }
 
+    /** Gives each column the number that its name has in another table. */
+    Stamp numberedAs(Stamp other) {
+        List<Column> renumbered = columns.stream()
+                .map(column -> new Column(other.numberOf(column.name()), column.name(), column.type()))
+                .toList();
+        return new Stamp(renumbered, other.lastNumber, key, files, labels, composites);
+    }
+
+    /** Whether it has more than half of the column names of another table. */
+    boolean resembles(Stamp other) {
+        long shared = other.columns.stream()
+                .filter(column -> numberOf(column.name()) != SourceColumn.NO_NUMBER)
+                .count();
+        return 2 * shared > other.columns.size();
+    }
+
+    /** Whether both have the same types in the same order, and the same names in any order. */
+    boolean hasShapeOf(Stamp other) {
+        return types().equals(other.types())
+                && other.columns.stream().allMatch(column -> numberOf(column.name()) != SourceColumn.NO_NUMBER);
+    }
+
+    List<Long> types() {
+        return columns.stream().map(Column::type).toList();
+    }
+
+    private int numberOf(String name) {
+        return columns.stream()
+                .filter(column -> column.name().equals(name))
+                .mapToInt(Column::number)
+                .findFirst()
+                .orElse(SourceColumn.NO_NUMBER);
+    }
+
     /** Where each column of the key is in {@link #columns}. */
     List<Integer> keyPositions() {
         List<String> names = columns.stream().map(Column::name).toList();

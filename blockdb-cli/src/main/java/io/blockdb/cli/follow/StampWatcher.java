@@ -89,6 +89,18 @@ final class StampWatcher {
         followed.forEach(name -> byOid.put(state.table(name).oid(), name));
         state.doubted().forEach(name -> doubts.putIfAbsent(name, new Freshness(null)));
         read(followed);
+        followed.forEach(this::warnOfOutdatedList);
+    }
+
+    /** Migrations can cause this, and so could a restore under release 0.4.0. The state does not tell which it was. */
+    private void warnOfOutdatedList(TableName name) {
+        TableState table = store.state().table(name);
+        String difference = table.choice().differenceFromList(table.stamp().numberedColumns());
+        if (difference != null) {
+            progress.warnOnce(
+                    "for " + table.sourceName() + ", " + difference
+                            + ". Start the follower with the present names in --columns, or with --exclude for those that must stay out");
+        }
     }
 
     /**

@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -120,11 +121,12 @@ final class TableAdmission {
                 ColumnChoice choice =
                         choose(given, inheritedByName(state, table), stamp.numberedColumns(), stamp, copied);
                 if (!named.containsKey(given)
-                        && wasRemoved(state, table.oid())
+                        && (wasRemoved(state, table.oid()) || state.hasUnbound(table.name()))
                         && newSchemas.isEmpty()
                         && choice.hidesSameAs(inheritedByName(state, table))) {
                     continue; // The old options of a service do not undo a removal.
                 }
+                requireCertain(state, table, choice);
                 // The table cannot wait like others of its schema, because only its state would remember the choice.
                 FollowException objection =
                         named.containsKey(given) ? null : SchemaTables.objection(state, table, choice);
@@ -186,18 +188,35 @@ final class TableAdmission {
         TableName name = freeName(state, TableName.of(table.name()));
         TableState former = state.tables().get(name);
         ColumnChoice choice = inheritedByName(state, table);
+        requireCertain(state, table, choice);
         choice.requireSecret(selection.secret(), name);
         candidates.putIfAbsent(name, new Candidate(table, former != null && former.events(), choice, Doubt.Cause.COPY));
     }
 
-    /** The choice of the removed table that this one is, or whose name it has. */
-    private static ColumnChoice inheritedByName(FollowState state, SourceTable table) {
+    /** The removed table that this one is, or whose name it has. */
+    private static Optional<TableState> findFormer(FollowState state, SourceTable table) {
         return Stream.concat(
                         state.select(former -> former.oid() == table.oid()).stream(),
                         state.select(former -> former.names().contains(table.name())).stream())
                 .findFirst()
-                .map(name -> inherited(state.table(name), table))
-                .orElse(ColumnChoice.ALL);
+                .map(state::table);
+    }
+
+    private static ColumnChoice inheritedByName(FollowState state, SourceTable table) {
+        return findFormer(state, table).map(former -> former.choiceFor(table)).orElse(ColumnChoice.ALL);
+    }
+
+    /** Refuses a choice that is in doubt, if the table has only inherited it. */
+    private static void requireCertain(FollowState state, SourceTable table, ColumnChoice choice) {
+        FollowException objection = findFormer(state, table)
+                .filter(former -> former.choice().hidesSameAs(choice))
+                .map(former -> former.objectionTo(table))
+                .orElse(null);
+        if (objection != null) {
+            throw FollowException.refusal(
+                    table.name() + " needs a new choice of columns: " + objection.problem(),
+                    "Give their present names in --exclude or --columns");
+        }
     }
 
     private static boolean isSuccessor(FollowState state, String name) {
@@ -226,14 +245,13 @@ final class TableAdmission {
 
     /**
      * The columns of a known table, and the further ones of the table that has taken its name and will inherit its choice.
-     * These get the number 0, which no column has.
      */
     private static List<SourceColumn> columnsWithSuccessor(Stamp stamp, @Nullable SourceTable holder) {
         List<SourceColumn> columns = new ArrayList<>(stamp.numberedColumns());
         for (Stamp.Column column :
                 holder == null ? List.<Stamp.Column>of() : holder.stamp().columns()) {
             if (stamp.columns().stream().noneMatch(own -> own.name().equals(column.name()))) {
-                columns.add(new SourceColumn(0, column.name()));
+                columns.add(new SourceColumn(SourceColumn.NO_NUMBER, column.name()));
             }
         }
         return columns;
@@ -244,12 +262,6 @@ final class TableAdmission {
         return selection.chosen().contains(given)
                 ? selection.choose(given, stored, columns, stamp.key(), copied)
                 : stored;
-    }
-
-    /** What was left out of a table stays out, also of its successor. */
-    private static ColumnChoice inherited(TableState former, SourceTable table) {
-        return (former.oid() == table.oid() ? former.choice() : former.choice().forSuccessor())
-                .learn(table.stamp().numberedColumns());
     }
 
     /** The name itself, unless another table has its records there. Then {@code NAME_2}, and so on. */
@@ -377,9 +389,9 @@ final class TableAdmission {
                 state.schemas().stream().anyMatch(schema -> table.name().startsWith(schema + "."))
                         && selection.named().keySet().stream()
                                 .noneMatch(name -> name.toString().equals(table.name()));
-        FollowException objection = SchemaTables.objectionToSuccessor(former, table);
+        FollowException objection = former.objectionTo(table);
         if (objection == null && bySchema) {
-            objection = SchemaTables.objection(state, table, inherited(former, table));
+            objection = SchemaTables.objection(state, table, former.choiceFor(table));
         }
         if (objection != null) {
             throw objection;
@@ -393,7 +405,7 @@ final class TableAdmission {
         }
         TableName name = continues ? predecessor : numbered(state, table.name());
         Candidate candidate = new Candidate(
-                table, former.events(), inherited(former, table), continues ? Doubt.Cause.GAP : Doubt.Cause.COPY);
+                table, former.events(), former.choiceFor(table), continues ? Doubt.Cause.GAP : Doubt.Cause.COPY);
         FollowState next = admit(state, Map.of(name, candidate), Map.of(name, former.events()));
         if (continues) {
             writer.recordGap(
@@ -457,7 +469,8 @@ final class TableAdmission {
     /** The follower copies a table again if it was removed or became a partition. Its keys may have changed. */
     private void requireNothingErasedUnderOtherNames(FollowState state, TableName name, SourceTable table)
             throws IOException {
-        for (TableName other : state.select(former -> !Collections.disjoint(former.oids(), table.members()))) {
+        for (TableName other : state.select(
+                former -> former.isUnbound(table.name()) || !Collections.disjoint(former.oids(), table.members()))) {
             RowKey erased = other.equals(name) ? null : writer.findErased(other);
             if (erased != null) {
                 barred.add(table.oid());

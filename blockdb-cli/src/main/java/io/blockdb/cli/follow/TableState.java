@@ -1,5 +1,6 @@
 package io.blockdb.cli.follow;
 
+import io.blockdb.cli.follow.columns.ColumnBinding;
 import io.blockdb.cli.follow.columns.ColumnChoice;
 import io.blockdb.client.wire.JsonTree;
 import io.blockdb.client.wire.ResponseFields;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param names the names that these have had in PostgreSQL, the present one first
  * @param membership the id of its place in the publication. After any change of it, the log may lack changes
  * @param stamp the newest that was read. It may be ahead of the position
+ * @param choice its numbers are those of the stamp
+ * @param awaitsRestored whether its successor is the same table after a restore, and nobody has chosen columns since
  * @param doubt null if each record equals its row at the position, apart from appended nulls
  */
 record TableState(
@@ -28,11 +31,18 @@ record TableState(
         long membership,
         Stamp stamp,
         ColumnChoice choice,
+        boolean awaitsRestored,
         @Nullable Doubt doubt) {
+
+    /** The id of a table that the present database does not have. */
+    static final long NO_OID = 0;
+
+    /** The place of a table that was published only before a restore. */
+    private static final long LOST_MEMBERSHIP = -1;
 
     enum Status {
         FOLLOWED,
-        /** PostgreSQL has dropped it, and the ledger has its last change. A new table of its name continues it. */
+        /** It was dropped or replaced by a restore, and the ledger has its last change. A new table of its name continues it. */
         DROPPED,
         /** By {@code --remove}. */
         REMOVED
@@ -49,6 +59,7 @@ record TableState(
                 found.membership(),
                 found.stamp(),
                 choice,
+                false,
                 new Doubt(cause, 0, former == null ? found.stamp() : former.stamp, ""));
     }
 
@@ -69,6 +80,11 @@ record TableState(
         return names.get(0);
     }
 
+    /** Whether a restore has taken its id, and this was its last name. */
+    boolean isUnbound(String name) {
+        return oid() == NO_OID && sourceName().equals(name);
+    }
+
     /** Takes the name and the stamp of a new reading. The caller decides whether that starts a doubt. */
     TableState seenAs(SourceTable found) {
         Stamp now = found.stamp();
@@ -80,6 +96,7 @@ record TableState(
                 membership,
                 now,
                 choice.learn(now.numberedColumns()),
+                awaitsRestored,
                 doubt);
     }
 
@@ -96,20 +113,112 @@ record TableState(
     }
 
     TableState with(@Nullable Doubt changed) {
-        return new TableState(events, oids, names, status, membership, stamp, choice, changed);
+        return new TableState(events, oids, names, status, membership, stamp, choice, awaitsRestored, changed);
     }
 
     TableState with(ColumnChoice changed) {
-        return new TableState(events, oids, names, status, membership, stamp, changed, doubt);
+        return new TableState(
+                events,
+                oids,
+                names,
+                status,
+                membership,
+                stamp,
+                changed,
+                awaitsRestored && changed.hidesSameAs(choice),
+                doubt);
     }
 
     /** @param ids takes the place of {@link #oids} */
     TableState boundTo(List<Long> ids, long place) {
-        return new TableState(events, ids, names, status, place, stamp, choice, doubt);
+        return new TableState(events, ids, names, status, place, stamp, choice, awaitsRestored, doubt);
     }
 
     TableState ended(Status end) {
-        return new TableState(events, oids, names, end, membership, stamp, choice, null);
+        return new TableState(
+                events, oids, names, end, membership, stamp, choice, awaitsRestored && end != Status.REMOVED, null);
+    }
+
+    /**
+     * Binds it to a restored database. If its choice of columns is in doubt there, it ends, and the table waits as its successor.
+     *
+     * @param found null if that database lacks it
+     */
+    TableState restoredAs(@Nullable SourceTable found) {
+        // The old id of its place may now be that of another table's, which a removal would take out.
+        long place = found != null && found.membership() != 0 ? found.membership() : LOST_MEMBERSHIP;
+        TableState unbound = new TableState(
+                events,
+                List.of(NO_OID),
+                found == null ? names : first(found.name(), names),
+                status,
+                wasPublished() ? place : 0,
+                stamp,
+                choice,
+                awaitsRestored || (status == Status.FOLLOWED && !choice.isAll()),
+                doubt);
+        if (found == null) {
+            return unbound;
+        } else if (choice.isAll()) {
+            return boundTo(List.of(found.oid()), membership);
+        } else if (unbound.objectionTo(found) != null) {
+            return status == Status.FOLLOWED ? unbound.ended(Status.DROPPED) : unbound;
+        }
+        ColumnChoice bound = unbound.choiceFor(found);
+        // pg_upgrade can keep the slot. Its changes are only readable if the numbers of dropped columns stay ruled out.
+        if (doubt == null && found.stamp().numberedColumns().containsAll(stamp.numberedColumns())) {
+            bound = bound.settled(stamp.numberedColumns());
+        }
+        // The stamp keeps its names and types, so that the next reading records what else has changed.
+        return new TableState(
+                events,
+                List.of(found.oid()),
+                names,
+                status,
+                membership,
+                stamp.numberedAs(found.stamp()),
+                bound,
+                false,
+                doubt);
+    }
+
+    /** Its choice for the same table or a successor. What was left out stays out. */
+    ColumnChoice choiceFor(SourceTable table) {
+        return table.oid() == oid()
+                ? choice.learn(table.stamp().numberedColumns())
+                : binding(table).choice();
+    }
+
+    /** Why a table may not take over its choice until a person acts; null if it may. */
+    @Nullable
+    FollowException objectionTo(SourceTable table) {
+        if (table.oid() == oid()) {
+            return null;
+        }
+        ColumnBinding binding = binding(table);
+        boolean listed = !choice.listed().names().isEmpty();
+        String problem = binding.doubtAboutNames(stamp.key(), table.stamp().key());
+        if (problem != null) {
+            return FollowException.refusal(
+                    problem,
+                    listed
+                            ? "Start the follower with --columns and the present names"
+                            : "Start the follower with --exclude for their new names. If they have none, start it with --columns");
+        }
+        // A rebuilt table may have any order. With the same shape, it may be a restored one with swapped names.
+        boolean sameShape = status == Status.DROPPED && stamp.hasShapeOf(table.stamp());
+        problem = awaitsRestored || sameShape ? binding.doubtAboutOrder() : null;
+        return problem == null
+                ? null
+                : FollowException.refusal(
+                        problem,
+                        "Start the follower with --exclude for that name"
+                                + ". If the chosen names are still right, run --remove --table " + table.name()
+                                + ", and add it again with " + (events ? "--events" : "--table"));
+    }
+
+    private ColumnBinding binding(SourceTable table) {
+        return new ColumnBinding(choice, stamp.numberedColumns(), table.stamp().numberedColumns());
     }
 
     byte[] toJson() {
@@ -125,6 +234,9 @@ record TableState(
             if (!choice.isAll()) {
                 json.writeFieldName("choice");
                 json.writeRawValue(choice.toJson());
+            }
+            if (awaitsRestored) {
+                json.writeBooleanField("awaits_restored", true);
             }
             if (doubt != null) {
                 json.writeObjectFieldStart("doubt");
@@ -143,6 +255,7 @@ record TableState(
                 json.number("membership"),
                 Stamp.parse(json.object("stamp")),
                 json.has("choice") ? ColumnChoice.parse(json.object("choice")) : ColumnChoice.ALL,
+                json.isTrue("awaits_restored"),
                 json.has("doubt") ? Doubt.parse(json.object("doubt")) : null);
     }
 }

@@ -94,6 +94,7 @@ final class Takeover {
                             membership(table, 0),
                             stamp,
                             ColumnChoice.ALL,
+                            false,
                             cause == null ? null : new Doubt(cause, 0, stamp, "")));
         }
         return tables;

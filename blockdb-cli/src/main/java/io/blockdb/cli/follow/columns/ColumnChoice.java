@@ -16,13 +16,15 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Which columns of a table the ledger gets, and whether its keys are hashed. It is stored with the table's state, so a start
  * without options leaks nothing.
  *
  * <p>A column is known by its name and by its number, and either one excludes it. The number follows a rename. The name
- * catches a column that is dropped and added again, and a table that is replaced.
+ * catches a column that is dropped and added again. Numbers hold only within one table: {@link ColumnBinding} carries a choice
+ * over to a restored or rebuilt one.
  *
  * @param revision rises whenever an operator changes the choice
  * @param excluded the columns that are left out
@@ -41,7 +43,7 @@ public record ColumnChoice(
         static final Columns NONE = new Columns(Set.of(), Set.of());
 
         boolean has(int number, String name) {
-            return numbers.contains(number) || names.contains(name);
+            return (number != SourceColumn.NO_NUMBER && numbers.contains(number)) || names.contains(name);
         }
 
         Columns plus(List<SourceColumn> columns, Predicate<SourceColumn> wanted) {
@@ -54,6 +56,10 @@ public record ColumnChoice(
                 }
             }
             return new Columns(moreNames, moreNumbers);
+        }
+
+        Columns upTo(int lastNumber) {
+            return new Columns(names, new TreeSet<>(numbers).headSet(lastNumber, true));
         }
 
         Columns minus(List<SourceColumn> columns) {
@@ -106,14 +112,30 @@ public record ColumnChoice(
         return isAll() ? this : new ColumnChoice(revision, excluded, listed, secretId, numbers(columns));
     }
 
-    /** The choice for another table that takes over the name. Numbers mean nothing there. */
-    public ColumnChoice forSuccessor() {
-        return new ColumnChoice(
-                revision,
-                new Columns(excluded.names(), Set.of()),
-                new Columns(listed.names(), Set.of()),
-                secretId,
-                Set.of());
+    /** Forgets the numbers that the table has not given out yet. They would apply to whichever columns are added next. */
+    public ColumnChoice upTo(int lastNumber) {
+        return new ColumnChoice(revision, excluded.upTo(lastNumber), listed.upTo(lastNumber), secretId, settledNumbers);
+    }
+
+    /** Says how the recorded columns differ from the list by more than renames; null if they do not. */
+    public @Nullable String differenceFromList(List<SourceColumn> columns) {
+        long found = columns.stream()
+                .filter(column -> !hides(column) || listed.names().contains(column.name()))
+                .count();
+        boolean surplus = found > listed.names().size();
+        List<String> unnamed = columns.stream()
+                .filter(column -> hides(column) != surplus)
+                .map(SourceColumn::name)
+                .filter(name ->
+                        !listed.names().contains(name) && !excluded.names().contains(name))
+                .toList();
+        if (listed.names().isEmpty() || found == listed.names().size() || unnamed.isEmpty()) {
+            return null;
+        }
+        return "--columns names " + listed.names()
+                + (surplus
+                        ? ", but the ledger also gets " + unnamed
+                        : ", but the table lacks some of them, and the ledger does not get " + unnamed);
     }
 
     /** Also leaves out the columns with these names. */

@@ -5,4 +5,8 @@ package io.blockdb.cli.follow.columns;
  *
  * @param number its {@code attnum}. A rename keeps it, a new column gets a higher one, and none is used twice
  */
-public record SourceColumn(int number, String name) {}
+public record SourceColumn(int number, String name) {
+
+    /** For a column that only another table has. It is known by its name alone. */
+    public static final int NO_NUMBER = 0;
+}

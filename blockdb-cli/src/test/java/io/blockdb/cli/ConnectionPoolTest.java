@@ -45,7 +45,8 @@ class ConnectionPoolTest extends FollowFixture {
     @ParameterizedTest
     @ValueSource(strings = {"", "ignore_startup_parameters = replication"})
     void aFailedFollowerLeavesNothing(String setting) throws Exception {
-        try (PgBouncerProcess pool = new PgBouncerProcess(postgres, temp, TRANSACTIONS, setting)) {
+        String roomForReplication = "default_pool_size = 5";
+        try (PgBouncerProcess pool = new PgBouncerProcess(postgres, temp, TRANSACTIONS, roomForReplication, setting)) {
             String before = pool.state();
             for (String task : List.of("--once", "--repair", "--check", "--status", "--remove")) {
                 CliHarness.Result result = run("follow " + url(pool.port()) + " -t missing " + task);

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
 import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.BackupSettings;
 import io.blockdb.server.config.ClusterSettings;
@@ -31,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -149,8 +152,83 @@ class InitTest {
     void theFilesOfAnotherRunAreLeftAlone() throws IOException {
         Path other = Files.createDirectories(books.resolve("unfinished-init/keep"));
 
-        assertRefused(2, "another init has not finished", init(books));
+        assertRefused(2, "delete " + other.getParent() + ", and repeat", init(books));
         assertTrue(Files.exists(other));
+
+        Files.createDirectory(books.resolve("data"));
+        assertRefused(2, "contains data, and init overwrites nothing. Name a new", init(books));
+    }
+
+    @Test
+    void aNameAndShardsReachTheLedgerAndTheSettings() throws Exception {
+        init(books, "--name", "a\"b.example", "--shards", 4, "--host", "db.example")
+                .done();
+
+        assertTrue(cli.run("-d", books + "/data", "key").done().startsWith("a\"b.example/"));
+        for (Path folder : List.of(books, books.resolve("keep/node1"))) {
+            assertEquals("a\"b.example", settings(folder).get(ClusterSettings.NAME));
+            assertEquals(4, settings(folder).get(ClusterSettings.SHARDS));
+            assertFalse(NetworkExposure.of(settings(folder)).open());
+        }
+    }
+
+    @Test
+    void anExistingDatabaseIsOnlyRead() throws IOException {
+        Path old = existingDatabase();
+        Map<String, String> before = new CliHarness(old).fingerprint();
+
+        String printed = init(books, "--database", old).done();
+
+        assertTrue(Files.isSameFile(old, books.resolve("data")));
+        assertTrue(printed.contains("add-principal root --role admin"), printed);
+        assertEquals(
+                1,
+                Directories.filesWith(books.resolve("keep/signing-keys"), "PRIVATE")
+                        .size());
+        Directories.delete(books);
+        assertEquals(before, new CliHarness(old).fingerprint());
+    }
+
+    @Test
+    @Tag("gate")
+    void theStepsFitTheAdminsAndKeysOfADatabase() throws IOException {
+        Path old = existingDatabase();
+        CliHarness owner = new CliHarness(old);
+        owner.run("auth", "add-principal", "root2", "--role", "admin").done();
+        owner.run("auth", "add-principal", "root", "--role", "reader").done();
+        Files.delete(Directories.filesWith(old.resolve("keys"), "PRIVATE").get(0));
+
+        String printed = init(books, "--database", old).done();
+
+        assertTrue(printed.contains("token create root2 >") && printed.contains("no private key"), printed);
+        assertFalse(printed.contains("add-principal") || printed.contains("signing-keys"), printed);
+    }
+
+    @Test
+    @Tag("gate")
+    void optionsThatDoNotFitADatabaseChangeNothing() throws IOException {
+        Path old = existingDatabase();
+        Path link = Files.createSymbolicLink(temp.resolve("link"), old);
+        Map<String, String> before = cli.fingerprint();
+
+        for (Path folder : List.of(old, temp, link.resolve("a/b"))) {
+            assertRefused(2, "apart from the database", init(folder, "--database", old));
+        }
+        assertRefused(2, "apart from the database", init(books, "--database", link, "--backup-url", old + "/b"));
+        assertRefused(2, "has the name first", init(books, "--database", old, "--peers", "a:h:1,first:h:2"));
+        assertRefused(3, "No database at", init(books, "--database", temp.resolve("mistyped")));
+        assertEquals(before, cli.fingerprint());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"raft/PEER, belongs to a cluster", "BACKUP, is a backup", "DETACHED, for a trial", "PAST, to the past"})
+    void onlyTheDatabaseOfASingleServerIsTaken(String marker, String message) throws IOException {
+        Path old = existingDatabase();
+        Files.createDirectories(old.resolve(marker).getParent());
+        Files.createFile(old.resolve(marker));
+
+        assertRefused(2, message, init(books, "--database", old));
+        assertFalse(Files.exists(books));
     }
 
     @ParameterizedTest
@@ -165,6 +243,12 @@ class InitTest {
             --peers a:h:1,keep:h:2              | has the name keep
             --peers a:h:1,b:h:1001              | h:1001 is used twice
             --peers a:h:1,b:h:2 --port 3        | leave out --port
+            --name a+b                          | without space and
+            --shards 0                          | expected 1 to 64
+            --shards 65                         | expected 1 to 64
+            --shards 2 --port 65000             | expected 1 to 64535
+            --database TEMP --name a            | leave out --name and --shards
+            --database TEMP --shards 2          | leave out --name and --shards
             --certificate a.pem                 | both --certificate and --key
             --backup-url ftp://localhost/b      | --backup-url:
             --backup-url TEMP/books/backup      | on another disk
@@ -254,6 +338,14 @@ class InitTest {
         return cli.run(Stream.concat(Stream.of("init", folder), Stream.of(options))
                 .map(String::valueOf)
                 .toArray(String[]::new));
+    }
+
+    private Path existingDatabase() throws IOException {
+        Path old = temp.resolve("old");
+        try (BlockDb db = BlockDb.open(old, Options.defaults().withNodeName("first"))) {
+            db.put(new byte[] {1}, new byte[] {2});
+        }
+        return old;
     }
 
     private void shiftYears(int years) {

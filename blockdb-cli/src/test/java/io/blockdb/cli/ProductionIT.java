@@ -28,6 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The life of servers that {@code init} has prepared, by its printed steps and those of docs/production.md. */
 final class ProductionIT {
@@ -43,6 +45,7 @@ final class ProductionIT {
     private Path backup;
     private CliHarness cli;
     private String printed = "";
+    private int shards = 1;
 
     @BeforeEach
     void begin() {
@@ -129,20 +132,74 @@ final class ProductionIT {
     @Test
     @Tag("full")
     void twoMembersWithShards() throws Exception {
-        init("--peers", peer("node1") + "," + peer("node2"));
-        Path data = folder("node1").resolve("data");
-        Directories.delete(data);
+        init("--peers", peer("node1") + "," + peer("node2"), "--shards", "2");
         for (String id : ports.keySet()) {
-            edit(id, "node_id", "$0\nshards = 2");
             start(id, folder(id), START);
         }
         await(() -> on("node1", "cluster", "health"), result -> result.exit() == 0);
-        Files.createFile(data.resolve("RECOVER_ADMIN"));
-        await("the admin's token", () -> Files.exists(data.resolve("admin.token")));
-        cli.set("BLOCKDB_TOKEN_FILE", data + "/admin.token");
+        assertTrue(Files.exists(folder("node1").resolve("data/shards/1")));
 
         succeeded(on("node2", "put", "invoice-17", "paid"));
         assertLinesMatch(List.of("anchor,warning,none.*", "members,warning,2.*"), lacks("node2"));
+    }
+
+    @Test
+    @Tag("gate")
+    void aNamedServerWithShardsIsRestoredWithAllItsKeys() throws Exception {
+        ports.put("node1", Ports.reserveForMember());
+        shards = 2;
+        init(
+                "--port",
+                ports.get("node1").toString(),
+                "--shards",
+                "2",
+                "--name",
+                "books.example",
+                "--host",
+                "localhost,db.example");
+        followPrintedSteps();
+        List<String> keys = activeKeys();
+        assertLinesMatch(List.of(".*books.example/.*", ".*books.example/.*"), keys);
+        await(
+                "the backup has both shards",
+                () -> restore(Files.createTempDirectory(temp, "trial")).exit() == 0);
+
+        killAll();
+        restoreElsewhere();
+
+        assertEquals(keys, activeKeys());
+        assertEquals(
+                2,
+                Directories.filesWith(temp.resolve("new-node1/data"), "PRIVATE KEY")
+                        .size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("gate")
+    void anExistingDatabaseKeepsItsRecordsAndItsKey(boolean cluster) throws Exception {
+        Path old = temp.resolve("Ann's data");
+        run("-d", old, "put", "invoice-16", "paid").done();
+        String key = run("-d", old, "key").done();
+        if (cluster) {
+            init("--database", old.toString(), "--peers", threePeers());
+        } else {
+            ports.put("node1", Ports.reserve());
+            init("--database", old.toString(), "--port", ports.get("node1").toString());
+        }
+        followPrintedSteps();
+        succeeded(on("node1", "put", "invoice-17", "open"));
+        await("the backup has the write", () -> backupHas("invoice-17"));
+
+        killAll();
+        Directories.delete(books);
+        assertEquals("paid", succeeded(run("-d", old, "get", "invoice-16")).strip());
+        restoreElsewhere();
+
+        assertEquals(
+                "paid",
+                succeeded(on("node1", "get", "invoice-16", "--verified", "--verifier-key", key))
+                        .strip());
     }
 
     private void writeRenewAndRestore() throws Exception {
@@ -175,23 +232,28 @@ final class ProductionIT {
         }
     }
 
-    private void init(String option, String value) {
-        printed = run("init", books, option, value, "--backup-url", backup).done();
+    private void init(String... options) {
+        printed = run(Stream.concat(Stream.of("init", books, "--backup-url", backup), Stream.of(options))
+                        .toArray())
+                .done();
     }
 
     private void followPrintedSteps() throws Exception {
+        for (String command : printed(" +(.* auth .*)")) {
+            assertEquals(0, Launched.run(shell(temp, command)).exit(), command);
+        }
         List<String> starts = printed(" +(cd .*)");
         List<String> ids = List.copyOf(ports.keySet());
         for (int i = 0; i < ids.size(); i++) {
             start(ids.get(i), temp, starts.get(i));
         }
         awaitServers();
-        String commands = String.join(" && ", printed(" +((export|blockdb-cli) .*)"));
+        String commands = String.join(" && ", printed(" +((export|blockdb-cli) (?!.* auth ).*)"));
         await(() -> Launched.run(shell(temp, commands)), outcome -> outcome.exit() == 0);
         for (String id : ids) {
             assertLinesMatch(List.of("anchor,warning,none.*"), lacks(id));
         }
-        useKeep(Files.move(Path.of(printed("4. Move (.*) to a safe place.*").get(0)), temp.resolve("safe")));
+        useKeep(Files.move(Path.of(printed("\\d. Move (.*) to a safe place.*").get(0)), temp.resolve("safe")));
     }
 
     private void renew(String id) throws IOException {
@@ -269,15 +331,15 @@ final class ProductionIT {
                 """.formatted(servers, keep.resolve("ca.pem"));
     }
 
-    /** Waits until each server signs, and the ledger has exactly one key for each. */
+    /** Waits until each server signs or has healthy shards, and each ledger has exactly one key for each. */
     private void awaitServers() {
         for (String id : ports.keySet()) {
             await(id + " signs", () -> {
                 assertTrue(running.get(id).isAlive(), Files.readString(temp.resolve(id + ".log")));
-                return on(id, "checkpoint").exit() == 0;
+                return (shards == 1 ? on(id, "checkpoint") : on(id, "cluster", "health")).exit() == 0;
             });
         }
-        await(this::activeKeys, keys -> keys.size() == ports.size());
+        await(this::activeKeys, keys -> keys.size() == ports.size() * shards);
     }
 
     private List<String> activeKeys() {

@@ -59,7 +59,13 @@ final class FolderWriter {
         if (plan.given() == null) {
             issueCertificates(now);
         }
-        createLedger(plan.servers().get(0), now);
+        Plan.Server first = plan.servers().get(0);
+        ExistingDatabase existing = plan.existing();
+        if (existing == null) {
+            createLedger(first, now);
+        } else {
+            link(first, existing);
+        }
     }
 
     private List<Path> folderAndCopy(Plan.Server server) {
@@ -75,7 +81,7 @@ final class FolderWriter {
             secrets.put(Layout.BACKUP_KEY, Files.readString(file));
             Files.delete(file); // The copy of each server's folder will have it.
         }
-        if (plan.isCluster()) {
+        if (plan.usesRaft()) {
             byte[] secret = new byte[SECRET_BYTES];
             new SecureRandom().nextBytes(secret);
             secrets.put(Layout.CLUSTER_SECRET, HexFormat.of().formatHex(secret) + "\n");
@@ -102,11 +108,30 @@ final class FolderWriter {
         writeSecret(folder.resolve(Layout.KEY), issued.keyPem());
     }
 
-    /** The other members copy this ledger at their first start, and then make signing keys of their own. */
+    /**
+     * A path in the settings would not do. On a machine that lacks the database, the server would begin an empty ledger
+     * there. With a broken link it does not start.
+     */
+    private void link(Plan.Server first, ExistingDatabase existing) throws IOException {
+        Files.createSymbolicLink(plan.folder(top, first).resolve(Layout.DATA), existing.directory());
+        for (LedgerKey key : existing.keys()) {
+            if (existing.privateKeys().has(key)) {
+                existing.privateKeys().saveTo(keep.resolve(Layout.SIGNING_KEYS), key);
+            }
+        }
+    }
+
+    /**
+     * The other members copy this ledger at their first start, and then make signing keys of their own. With shards, that
+     * start makes it shard 0, and creates the others.
+     */
     private void createLedger(Plan.Server first, Instant now) throws IOException {
         Path data = createPrivate(plan.folder(top, first).resolve(Layout.DATA));
-        try (BlockDb db =
-                BlockDb.open(data, Options.defaults().withNodeName(first.peer().id()))) {
+        try (BlockDb db = BlockDb.open(
+                data,
+                Options.defaults()
+                        .withLedgerName(plan.name())
+                        .withNodeName(first.peer().id()))) {
             Accounts accounts = new EmbeddedAccounts(db.principals(), InstantSource.fixed(now));
             Principal admin = accounts.add(ADMIN, List.of(Grant.of(Role.ADMIN)));
             // The token has no end, because a restore may need it after years.

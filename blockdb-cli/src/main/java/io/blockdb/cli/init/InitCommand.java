@@ -31,6 +31,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  blockdb-cli init books --host db.example.com --backup-url s3://books/db",
             "  blockdb-cli init books --peers node1:db1:8080,node2:db2:8080,node3:db3:8080",
+            "  blockdb-cli init books --host db.example.com --database blockdb_data",
             "  blockdb-cli init renewed --renew keep/node1"
         })
 public final class InitCommand extends BaseCommand {
@@ -74,6 +75,9 @@ public final class InitCommand extends BaseCommand {
             String name = option.longestName();
             if (List.of("--color", "--debug", "--renew", "--host").contains(name)) {
                 continue;
+            }
+            if (name.equals("--data-dir")) {
+                throw new UsageException("init does not take --data-dir. Name an existing database with --database");
             }
             if (spec().root().findOption(name) != null) {
                 throw new UsageException("init does not take " + name + ". 'help init' lists its options. Put other"

@@ -14,6 +14,7 @@ final class NextSteps {
     private final Path top;
     private final Path keep;
     private final List<String> lines = new ArrayList<>();
+    private int step;
 
     private NextSteps(Plan plan, Path top) {
         this.plan = plan;
@@ -24,6 +25,10 @@ final class NextSteps {
     static List<String> of(Plan plan, Path top, Instant now) {
         NextSteps steps = new NextSteps(plan, top);
         steps.summary(now);
+        ExistingDatabase existing = plan.existing();
+        if (existing != null) {
+            steps.takeOver(existing);
+        }
         steps.commands();
         steps.filesToKeep();
         return steps.lines;
@@ -36,7 +41,7 @@ final class NextSteps {
     private void summary(Instant now) {
         lines.add("Prepared " + (plan.isCluster() ? plan.servers().size() + " members" : "a server") + " in " + top
                 + ", with TLS, authentication and " + (plan.backupUrl() == null ? "no" : "an encrypted") + " backup.");
-        if (plan.servers().get(0).hosts().stream().allMatch(Host::loopback)) {
+        if (plan.servers().get(0).isLocal()) {
             lines.add("Only this machine can connect, because you have named no other host.");
         }
         if (plan.given() == null) {
@@ -45,16 +50,43 @@ final class NextSteps {
         }
     }
 
+    private void takeOver(ExistingDatabase existing) {
+        lines.add("The database stays in " + existing.directory() + ". Keep it: " + data() + " is only a link to it.");
+        if (plan.isCluster()) {
+            lines.add("So " + plan.servers().get(0).peer().id()
+                    + " must run on this machine. After its start, only the cluster can write to the database.");
+        }
+        heading("Add the former settings that you still need to each " + Layout.SETTINGS + ", also in " + keep + ".");
+        lines.add(
+                "   Without them, anchors and the log of reads stop, and a former backup gets no more writes or erasures.");
+        if (!existing.hasSigningKey()) {
+            lines.add(
+                    "   The directory has no private key that can sign. Set signer or signing_key, or run 'key load'.");
+        }
+        heading("Stop the program that uses the database. Then make a token for an admin:");
+        String auth = "blockdb-cli -d " + quote(existing.directory()) + " auth ";
+        if (!existing.hasAdmin()) {
+            item(auth + "add-principal " + existing.admin() + " --role admin");
+        }
+        // A failed attempt leaves an empty file, which must not keep the next one from writing.
+        String token = quote(keep.resolve(Layout.ADMIN_TOKEN));
+        item("test -s " + token + " || (umask 077; " + auth + "token create " + existing.admin() + " > " + token + ")");
+    }
+
+    private Path data() {
+        return plan.folder(top, plan.servers().get(0)).resolve(Layout.DATA);
+    }
+
     private void commands() {
         heading(
                 plan.isCluster()
-                        ? "1. Move each member's folder to its machine, and start all members:"
-                        : "1. Start the server:");
+                        ? "Move each member's folder to its machine, and start all members:"
+                        : "Start the server:");
         for (Plan.Server server : plan.servers()) {
             item("cd " + quote(plan.folder(top, server)) + " && blockdb-server --config " + Layout.SETTINGS);
         }
         String url = quote(plan.servers().get(0).url());
-        heading("2. In another terminal, see what production still lacks:");
+        heading("In another terminal, see what production still lacks:");
         item("export BLOCKDB_TOKEN_FILE=" + quote(keep.resolve(Layout.ADMIN_TOKEN)));
         if (plan.given() == null) {
             item("export BLOCKDB_TLS_CA=" + quote(keep.resolve(Layout.AUTHORITY)));
@@ -62,17 +94,25 @@ final class NextSteps {
         item("blockdb-cli doctor --url " + url);
         heading(
                 plan.isCluster()
-                        ? "3. Get the public keys for auditors and clients. Check that the list names every member:"
-                        : "3. Get the public key for auditors and clients:");
+                        ? "Get the public keys for auditors and clients. Check that the list names every member:"
+                        : "Get the public key for auditors and clients:");
         item("blockdb-cli key list --url " + url + " > " + quote(keep.resolve(Layout.PUBLIC_KEYS)));
+        if (plan.shards() > 1 && !plan.isCluster()) {
+            heading("Save the private keys that the first start has made for the shards:");
+            item("blockdb-cli -d " + quote(data()) + " key save " + quote(keep.resolve(Layout.SIGNING_KEYS)));
+        }
     }
 
     private void filesToKeep() {
-        heading("4. Move " + keep + " to a safe place away from this machine. A restore needs it:");
-        file(Layout.ADMIN_TOKEN, "the token of the admin '" + FolderWriter.ADMIN + "'");
-        file(
-                Layout.SIGNING_KEYS,
-                "the private key with which " + plan.servers().get(0).peer().id() + " signs");
+        heading("Move " + keep + " to a safe place away from this machine. A restore needs it:");
+        ExistingDatabase existing = plan.existing();
+        String admin = existing == null ? FolderWriter.ADMIN : existing.admin();
+        file(Layout.ADMIN_TOKEN, "the token of the admin '" + admin + "'");
+        if (existing == null || existing.hasSigningKey()) {
+            file(
+                    Layout.SIGNING_KEYS,
+                    "the private key with which " + plan.servers().get(0).peer().id() + " signs");
+        }
         file(
                 plan.servers().stream().map(server -> server.peer().id()).collect(Collectors.joining(", ")),
                 "the settings and secrets" + (plan.backupUrl() == null ? "" : ", including the key of the backup"));
@@ -84,13 +124,14 @@ final class NextSteps {
                     + ". Every server reads these paths.");
         }
         if (plan.isCluster()) {
-            lines.add("   The other members make their signing keys at the first start. Add these with 'key save'.");
+            lines.add("   The first start makes more signing keys. Run 'key save' on each member, and add them.");
         }
     }
 
     private void heading(String text) {
         lines.add("");
-        lines.add(text);
+        step++;
+        lines.add(step + ". " + text);
     }
 
     private void item(String text) {

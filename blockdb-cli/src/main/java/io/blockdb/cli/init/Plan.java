@@ -11,11 +11,17 @@ import org.jspecify.annotations.Nullable;
  * @param servers the first one gets the ledger
  * @param given the user's own certificate; null if {@code init} issues one for each server
  * @param backupUrl a URL or an absolute path; null without a backup
+ * @param name the name of a new ledger
+ * @param shards 1 for one ledger
+ * @param existing null if {@code init} creates the ledger
  */
 record Plan(
         List<Server> servers,
         @Nullable GivenCertificate given,
-        @Nullable String backupUrl) {
+        @Nullable String backupUrl,
+        String name,
+        int shards,
+        @Nullable ExistingDatabase existing) {
     /**
      * One server.
      *
@@ -27,9 +33,14 @@ record Plan(
             return "https://" + hosts.get(0).inUrl() + ":" + peer.port();
         }
 
+        /** Whether only its own machine can connect. */
+        boolean isLocal() {
+            return hosts.stream().allMatch(Host::loopback);
+        }
+
         /** A public name may belong to a router or a proxy, so the server cannot listen on that name. */
         String listensOn() {
-            return hosts.stream().allMatch(Host::loopback) ? hosts.get(0).name() : "0.0.0.0";
+            return isLocal() ? hosts.get(0).name() : "0.0.0.0";
         }
     }
 
@@ -38,6 +49,11 @@ record Plan(
 
     boolean isCluster() {
         return servers.size() > 1;
+    }
+
+    /** A single server with shards also opens the port for members. */
+    boolean usesRaft() {
+        return isCluster() || shards > 1;
     }
 
     /** The folder of a server, given that of the whole plan. */

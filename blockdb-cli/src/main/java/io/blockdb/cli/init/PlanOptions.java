@@ -3,6 +3,8 @@ package io.blockdb.cli.init;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.io.UserPath;
+import io.blockdb.proof.Origin;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.settings.Peer;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -26,6 +29,9 @@ final class PlanOptions {
     // The defaults of the server
     private static final int USUAL_PORT = 8080;
     private static final String USUAL_ID = "node1";
+
+    /** What the server takes as {@code cluster.name}. */
+    private static final Pattern LEDGER_NAME = Pattern.compile("[!-*,-~]{1,200}");
 
     @Option(
             names = "--host",
@@ -57,13 +63,60 @@ final class PlanOptions {
     @Option(names = "--key", paramLabel = "FILE", description = "The private key of that certificate (PEM).")
     private @Nullable Path key;
 
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "The ledger's name in its checkpoints. It cannot change later. Default: blockdb.")
+    private @Nullable String name;
+
+    @Option(
+            names = "--shards",
+            paramLabel = "N",
+            description = "Spread the keys over N ledgers. It cannot change later. Default: 1.")
+    private int shards = 1;
+
+    @Option(
+            names = "--database",
+            paramLabel = "DATA_DIR",
+            description = "Use the database of a single server, and create no ledger. It stays where it is, and init"
+                    + " only reads it.")
+    private @Nullable Path database;
+
     /**
      * @param top the absolute path of the folder to prepare
      * @param password opens an encrypted key
      */
     Plan plan(Path top, @Nullable String password, Instant now) throws IOException, GeneralSecurityException {
         List<Plan.Server> servers = peers == null ? List.of(singleServer()) : members(peers);
-        return new Plan(servers, givenCertificate(servers, password, now), backup(top));
+        if (name != null && !LEDGER_NAME.matcher(name).matches()) {
+            throw new UsageException("--name: expected 1 to 200 characters of printable ASCII without space and '+',"
+                    + " found '" + Text.printable(name) + "'");
+        }
+        if (shards < 1 || shards > ShardLayout.SHARDS_MAX) {
+            throw new UsageException("--shards: expected 1 to " + ShardLayout.SHARDS_MAX + ", found " + shards);
+        }
+        ExistingDatabase existing = existingDatabase(top, servers);
+        return new Plan(
+                servers,
+                givenCertificate(servers, password, now),
+                backup(top, existing),
+                name == null ? Origin.DEFAULT_NAME : name,
+                shards,
+                existing);
+    }
+
+    private @Nullable ExistingDatabase existingDatabase(Path top, List<Plan.Server> servers) throws IOException {
+        if (database == null) {
+            return null;
+        }
+        if (name != null || shards > 1) {
+            throw new UsageException("a database keeps its name and its one ledger: leave out --name and --shards."
+                    + " docs/new-database.md says how to move the records to a new database");
+        }
+        ExistingDatabase existing = ExistingDatabase.read(database);
+        existing.requireApart("DIR", top);
+        existing.requireKeysOfFirst(servers);
+        return existing;
     }
 
     /** What {@code --host} names. The caller may change the list. */
@@ -77,8 +130,9 @@ final class PlanOptions {
 
     private Plan.Server singleServer() throws IOException {
         int number = port == null ? USUAL_PORT : port;
-        if (number < 1 || number > 65_535) {
-            throw new UsageException("--port: expected 1 to 65535, found " + number);
+        int highest = shards > 1 ? 64_535 : 65_535; // The port for members is 1000 higher.
+        if (number < 1 || number > highest) {
+            throw new UsageException("--port: expected 1 to " + highest + ", found " + number);
         }
         List<Host> names = hosts.isEmpty() ? List.of(Host.LOCALHOST) : hosts();
         return new Plan.Server(new Peer(USUAL_ID, names.get(0).inUrl(), number, Peer.raftPort(number)), names);
@@ -141,7 +195,7 @@ final class PlanOptions {
         return new Plan.GivenCertificate(certificate.toAbsolutePath(), key.toAbsolutePath());
     }
 
-    private @Nullable String backup(Path top) throws IOException {
+    private @Nullable String backup(Path top, @Nullable ExistingDatabase existing) throws IOException {
         if (backupUrl == null) {
             return null;
         }
@@ -158,9 +212,15 @@ final class PlanOptions {
             throw new UsageException(
                     "--backup-url: expected a directory apart from " + top + ", on another disk, found " + directory);
         }
+        if (existing != null) {
+            existing.requireApart("--backup-url", directory);
+        }
         if (ContinuousBackup.isIn(Buckets.open(directory.toString(), Map.of()))) {
-            throw new UsageException("--backup-url: " + directory + " has the backup of another database."
-                    + " Name an empty directory, or get that database back with 'restore'");
+            throw new UsageException(
+                    "--backup-url: " + directory
+                            + (existing == null
+                                    ? " has the backup of another database. Name an empty directory, or get that database back with 'restore'"
+                                    : " has a backup already. To continue it, leave out this option, and copy [backup] from the former settings"));
         }
         return directory.toString();
     }

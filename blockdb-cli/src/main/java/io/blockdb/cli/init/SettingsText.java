@@ -1,6 +1,7 @@
 package io.blockdb.cli.init;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.blockdb.proof.Origin;
 import io.blockdb.settings.Peer;
 import java.util.stream.Collectors;
 
@@ -41,7 +42,7 @@ final class SettingsText {
                                 quote(given == null ? Layout.KEY : given.key().toString()),
                                 quote(Layout.DATA))
                 + backup(plan)
-                + (plan.isCluster() ? cluster(plan, server.peer()) : "");
+                + cluster(plan, server);
     }
 
     private static String backup(Plan plan) {
@@ -55,19 +56,35 @@ final class SettingsText {
                 """.formatted(quote(url), quote(Layout.BACKUP_KEY));
     }
 
-    private static String cluster(Plan plan, Peer own) {
-        String peers = plan.servers().stream()
-                .map(server -> quote(server.peer().toString()))
-                .collect(Collectors.joining(", "));
-        return """
-
-                [cluster]
-                node_id = %s
-                peers = [%s]
-                # Members talk to each other on this port. Whoever has the secret can read and write everything there.
-                raft_port = %s
-                secret_file = %s
-                """.formatted(quote(own.id()), peers, own.raftPort(), quote(Layout.CLUSTER_SECRET));
+    private static String cluster(Plan plan, Plan.Server self) {
+        Peer own = self.peer();
+        StringBuilder lines = new StringBuilder();
+        if (!plan.name().equals(Origin.DEFAULT_NAME)) {
+            lines.append("name = " + quote(plan.name()) + "\n");
+        }
+        if (plan.shards() > 1) {
+            lines.append("shards = " + plan.shards() + "\n");
+        }
+        if (plan.isCluster()) {
+            String peers = plan.servers().stream()
+                    .map(server -> quote(server.peer().toString()))
+                    .collect(Collectors.joining(", "));
+            lines.append("node_id = " + quote(own.id()) + "\npeers = [" + peers + "]\n");
+        } else if (plan.usesRaft() && !self.isLocal()) {
+            // It must know its own address, and its public name may belong to a proxy.
+            Peer local = new Peer(own.id(), "127.0.0.1", own.port(), own.raftPort());
+            lines.append(
+                    "# The only member. Before others join, move it to an address that they reach: see docs/cluster.md.\n");
+            lines.append("peers = [" + quote(local.toString()) + "]\n");
+        }
+        if (plan.usesRaft()) {
+            lines.append("""
+                    # Members talk to each other on this port. Whoever has the secret can read and write everything there.
+                    raft_port = %s
+                    secret_file = %s
+                    """.formatted(own.raftPort(), quote(Layout.CLUSTER_SECRET)));
+        }
+        return lines.isEmpty() ? "" : "\n[cluster]\n" + lines;
     }
 
     /** TOML has the escapes of JSON. */

@@ -46,15 +46,16 @@ final class StagedFolder implements Closeable {
         if (!Files.isDirectory(target)) {
             throw new UsageException(target + " is not a folder. Name a new or empty one");
         }
-        if (Files.exists(stage)) {
-            throw new UsageException("another init has not finished in " + target
-                    + ". If it no longer runs, empty that folder, and repeat the command");
-        }
         for (String name : names(target)) {
-            if (!name.equals("lost+found")) {
+            if (!name.equals("lost+found") && !name.equals(Layout.STAGE)) {
                 throw new UsageException(
                         target + " contains " + name + ", and init overwrites nothing. Name a new or empty folder");
             }
+        }
+        // Only the stage is safe to delete. A server may have used what a killed run has moved out of it.
+        if (Files.exists(stage)) {
+            throw new UsageException("another init has not finished in " + target + ". If it no longer runs, delete "
+                    + stage + ", and repeat the command");
         }
     }
 
@@ -103,7 +104,7 @@ final class StagedFolder implements Closeable {
         }
     }
 
-    /** Removes what a failed run has written. If a move has failed, the stage stays and tells the next run so. */
+    /** Removes what a failed run has written. If a move has failed, all files stay. */
     @Override
     public void close() throws IOException {
         if (!moving) {
@@ -116,6 +117,7 @@ final class StagedFolder implements Closeable {
         }
     }
 
+    /** Does not follow the link to an existing database. */
     private List<Path> deepestFirst() throws IOException {
         try (Stream<Path> paths = Files.walk(stage)) {
             return paths.sorted(Comparator.reverseOrder()).toList();

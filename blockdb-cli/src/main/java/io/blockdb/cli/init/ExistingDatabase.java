@@ -1,0 +1,88 @@
+package io.blockdb.cli.init;
+
+import io.blockdb.access.Principal;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.MemberFiles;
+import io.blockdb.db.Options;
+import io.blockdb.service.SavedKeys;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The database that {@code --database} names. {@code init} only reads it, and links to it. So no failure of {@code init} can
+ * harm it, and its server may still run.
+ *
+ * @param directory an absolute path without links
+ * @param keys all keys of its ledger
+ * @param privateKeys those that are in the directory
+ * @param admin the name of the admin whose token belongs in {@code keep}
+ * @param hasAdmin whether that admin exists already
+ */
+record ExistingDatabase(Path directory, List<LedgerKey> keys, SavedKeys privateKeys, String admin, boolean hasAdmin) {
+    /** @throws UsageException unless a single server can write to the database */
+    static ExistingDatabase read(Path given) throws IOException {
+        try (BlockDb db = BlockDb.open(given, Options.defaults().withReadOnly(true))) {
+            Path directory = given.toRealPath();
+            requireSingleServer(directory, db);
+            // A principal that only has the usual name must not become an admin.
+            String admin = FolderWriter.ADMIN;
+            Principal namesake = db.principals().named(admin);
+            for (int number = 2; namesake != null && !namesake.isAdmin(); number++) {
+                admin = FolderWriter.ADMIN + number;
+                namesake = db.principals().named(admin);
+            }
+            List<LedgerKey> keys = db.keys();
+            return new ExistingDatabase(directory, keys, SavedKeys.inLedger(directory, keys), admin, namesake != null);
+        }
+    }
+
+    private static void requireSingleServer(Path directory, BlockDb db) throws IOException {
+        String expected = "--database: expected the database of a single server, but " + directory;
+        if (Files.exists(directory.resolve("raft/PEER")) || db.shard().layout() != null) {
+            throw new UsageException(expected + " belongs to a cluster or has shards. Add [tls] and [auth] to its"
+                    + " present settings, as docs/settings.md and docs/auth.md say");
+        }
+        if (Files.exists(directory.resolve("BACKUP"))) {
+            throw new UsageException(expected + " is a backup. Run 'restore', and name the restored directory");
+        }
+        if (MemberFiles.isDetached(directory) || Files.exists(directory.resolve("PAST"))) {
+            throw new UsageException(expected + " was restored for a trial, or to the past. Name the original, or"
+                    + " restore the whole backup without --detached");
+        }
+    }
+
+    /** False if a signer or another file has the key. */
+    boolean hasSigningKey() {
+        return keys.stream().anyMatch(key -> key.active() && privateKeys.has(key));
+    }
+
+    /** Refuses a directory in or above the database: whoever deletes the one would delete the other. */
+    void requireApart(String what, Path absolute) throws IOException {
+        Path existing = absolute;
+        for (Path above = absolute.getParent(); above != null && !Files.exists(existing); above = above.getParent()) {
+            existing = above;
+        }
+        Path real = existing.toRealPath().resolve(existing.relativize(absolute));
+        if (real.startsWith(directory) || directory.startsWith(real)) {
+            throw new UsageException(
+                    what + ": expected a directory apart from the database " + directory + ", found " + real);
+        }
+    }
+
+    /** Two members whose keys have the same name would count as one signer. */
+    void requireKeysOfFirst(List<Plan.Server> servers) {
+        for (Plan.Server other : servers.subList(1, servers.size())) {
+            String id = other.peer().id();
+            if (keys.stream()
+                    .anyMatch(key ->
+                            key.active() && privateKeys.has(key) && key.node().equals(id))) {
+                throw new UsageException("--peers: the first member gets the database, whose signing key has the name "
+                        + id + ". Give that name to the first member");
+            }
+        }
+    }
+}
